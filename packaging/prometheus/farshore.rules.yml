@@ -115,7 +115,7 @@ groups:
           farshore_problem{
             severity="warning",
             kind!~"region|old-region|quorum.*|survival|stream-quorum|dns.*|link-congested|mirrors|kubernetes|check|watchers|no-writes|unfinished",
-            kind!~"misplaced|consumer-stopped|clients-waiting|writes-erased|writes-unknown|wrong-reads|stream-moved|unprotected"
+            kind!~"misplaced|consumer-stopped|clients-waiting|writes-erased|writes-unknown|wrong-reads|stream-moved|unprotected|no-mirror|observer"
           } == 1
         for: 10m
         labels:

@@ -1,11 +1,20 @@
 /*
- * problem_readiness.c - what a failover relies on does not work: the mirrors, the check or the watchers.
+ * problem_readiness.c - what a failover relies on does not work: the mirrors, the observer, its check or the watchers.
  */
+#include <string.h>
+
+#include "farshore/core/health/view_coverage.h"
+#include "farshore/core/util/name_fit.h"
+#include "farshore/core/views/state_trouble.h"
 #include "farshore/core/views/view.h"
+#include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_kept.h"
 #include "farshore/core/views/view_last_check.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/core/views/view_watchers.h"
 #include "search.h"
+
+#define NAME_CHARS 70 /* in a problem's one line */
 
 static void find_mirrors(const struct model *model, struct problem_search *search)
 {
@@ -33,6 +42,81 @@ const struct problem_kind problem_mirrors = {
     .is_hidden_by_outage = true,
     .has_own_exit_code = true, /* by objectives.lag_warn */
     .webhook = {.after_ns = PROBLEM_PATIENCE_NS},
+};
+
+static void find_unmirrored(const struct model *model, struct problem_search *search)
+{
+    struct coverage_view coverage;
+    struct acting_view acting;
+    char name[NAME_FIT_BYTES], qualified[VIEW_QUALIFIED_BYTES];
+    view_coverage(model, &coverage);
+    if (coverage.bare == 0) {
+        return;
+    }
+    view_acting(model, &acting);
+    struct problem *problem = problem_add(search, SEV_WARN, NULL);
+    problem->is_blip = acting.is_acting; /* a run replaces mirrors */
+    (void)name_fit(view_qualified(coverage.shown_account, coverage.stream, qualified), NULL,
+                   NAME_CHARS, "…", name);
+    if (coverage.bare == 1) {
+        PROBLEM_PRINT(problem->text, "stream %s has no mirror in %s", name, coverage.standby);
+        PROBLEM_PRINT(problem->brief, "a stream has no mirror");
+    } else {
+        PROBLEM_PRINT(problem->text, "%u streams have no mirror in %s: %s, ...", coverage.bare,
+                      coverage.standby, name);
+        PROBLEM_PRINT(problem->brief, "%u streams have no mirror", coverage.bare);
+    }
+}
+
+const struct problem_kind problem_no_mirror = {
+    .id = "no-mirror",
+    .state = "NO MIRROR",
+    .help = "A stream of the primary has no copy in the standby, and that loss is not accepted.",
+    .harms = HARMS_PROTECTION,
+    .find = find_unmirrored,
+    .is_instant = true,
+    .is_hidden_by_outage = true,
+    .ends_at_once = true,
+    .webhook = {.is_posted_elsewhere = true}, /* by the scheduled check */
+};
+
+static void find_observer(const struct model *model, struct problem_search *search)
+{
+    struct observer_view observer;
+    view_observer(model, &observer);
+    bool has_stopped = observer.state == OBSERVER_OLD && observer.host != NULL;
+    const char *trouble = view_state_trouble(model), *warning = NULL;
+    for (enum observer_warning kind = 0; kind < AUTO_MIRROR_WARNINGS && warning == NULL; kind++) {
+        warning = observer.warnings[kind];
+    }
+    if (trouble == NULL && !has_stopped && warning == NULL) {
+        return;
+    }
+    struct problem *problem = problem_add(search, SEV_WARN, NULL);
+    if (trouble != NULL) {
+        PROBLEM_PRINT(problem->text, "%s", trouble);
+        PROBLEM_PRINT(problem->brief, "state bucket unreadable");
+    } else if (has_stopped) {
+        PROBLEM_PRINT(problem->text, "the observer on %s has stopped saving the state: restart it",
+                      observer.host);
+        PROBLEM_PRINT(problem->title, "the observer has stopped");
+        PROBLEM_PRINT(problem->brief, "observer stopped");
+    } else {
+        PROBLEM_PRINT(problem->text, "%.*s", (int)strcspn(warning, ":"), warning);
+        PROBLEM_PRINT(problem->brief, "auto_mirror warning");
+    }
+}
+
+const struct problem_kind problem_observer = {
+    .id = "observer",
+    .state = "WARNING",
+    .help = "The observer has stopped, its state cannot be read, or it warns about "
+            "`copies.auto_mirror`.",
+    .find = find_observer,
+    .is_instant = true,
+    .is_hidden_by_outage = true,
+    .ends_at_once = true,
+    .webhook = {.is_posted_elsewhere = true}, /* by the scheduled check, if it runs at all */
 };
 
 static void find_check(const struct model *model, struct problem_search *search)

@@ -81,7 +81,7 @@ struct status_section {
     SECTION(moved,    130,   0,   100,    0) \
     SECTION(writes,    90,  70,    80,    0) \
     SECTION(next,     100,  30,   110,    0) \
-    SECTION(observer, 120,  40,   120,  130) \
+    SECTION(observer, 120,  40,   120,    0) \
     SECTION(runs,     140,  20,   130,    0) \
     SECTION(dns,      150, 120,   140,    0) \
     SECTION(kube,     180, 125,   180,  120) \

@@ -1,11 +1,7 @@
 /*
  * status_observer.c - the observer in `status`.
  */
-#include <stdio.h>
-#include <string.h>
 
-#include "farshore/base/text.h"
-#include "farshore/core/views/state_trouble.h"
 #include "farshore/core/views/view_kept.h"
 #include "farshore/core/views/view_last_check.h"
 #include "section.h"
@@ -88,34 +84,8 @@ static void metrics_observer(const struct status_input *in, struct strbuf *out)
 }
 
 /* Runs and consoles write to the bucket too, so only a heartbeat proves that there was an observer. */
-static void evaluate_observer(const struct model *model, struct judgement *out)
-{
-    char what[VIEW_REASON_BYTES * 2];
-    struct observer_view observer;
-    view_observer(model, &observer);
-    const char *unreachable = view_state_trouble(model);
-    if (unreachable != NULL) {
-        status_raise(out, STATUS_WARNING, unreachable, "");
-    }
-    if (observer.state == OBSERVER_OLD && observer.host != NULL) {
-        (void)snprintf(what, sizeof(what),
-                       "the observer on %.64s has stopped saving the state: restart it",
-                       observer.host);
-        status_raise(out, STATUS_WARNING, what, "");
-    }
-    for (enum observer_warning kind = 0; kind < AUTO_MIRROR_WARNINGS; kind++) {
-        const char *text = observer.warnings[kind];
-        if (text != NULL) {
-            (void)snprintf(what, sizeof(what), "%.*s", (int)strcspn(text, ":"), text);
-            (void)text_drop_partial(what);
-            status_raise(out, STATUS_WARNING, what, "");
-        }
-    }
-}
-
 const struct status_section section_observer = {
     .json = json_observer,
     .text = text_observer,
     .metrics = metrics_observer,
-    .judge = evaluate_observer,
 };

@@ -310,39 +310,20 @@ static void metrics_loss(const struct status_input *in, struct strbuf *out)
 }
 
 /* A new stream has some time to get its mirror. That is no warning, but the summary must not hide it. */
-static void mention_new_streams(const struct model *model, const char *standby,
-                                struct judgement *out)
-{
-    struct total_loss_view loss;
-    view_total_loss(model, SIZE_MAX, &loss);
-    if (out->rank == RANK_OK && loss.bare > 0 && standby != NULL) {
-        snprintf(out->why, sizeof(out->why), "%u %s no mirror in %s yet", loss.bare,
-                 loss.bare == 1 ? "stream has" : "streams have", standby);
-    }
-}
-
-static void evaluate_loss(const struct model *model, struct judgement *out)
+static void mention_new_streams(const struct model *model, struct judgement *out)
 {
     struct coverage_view coverage;
-    char what[2 * VIEW_REASON_BYTES], name[NAME_FIT_BYTES], qualified[VIEW_QUALIFIED_BYTES];
+    struct total_loss_view loss;
     view_coverage(model, &coverage);
-    if (coverage.bare == 0) {
-        mention_new_streams(model, coverage.standby, out);
-        return;
+    view_total_loss(model, SIZE_MAX, &loss);
+    if (out->rank == RANK_OK && loss.bare > 0 && coverage.bare == 0 && coverage.standby != NULL) {
+        snprintf(out->why, sizeof(out->why), "%u %s no mirror in %s yet", loss.bare,
+                 loss.bare == 1 ? "stream has" : "streams have", coverage.standby);
     }
-    (void)name_fit(view_qualified(coverage.shown_account, coverage.stream, qualified), NULL,
-                   NAME_CHARS, "…", name);
-    if (coverage.bare == 1) {
-        snprintf(what, sizeof(what), "stream %.80s has no mirror in %s", name, coverage.standby);
-    } else {
-        snprintf(what, sizeof(what), "%u streams have no mirror in %s: %.80s, ...", coverage.bare,
-                 coverage.standby, name);
-    }
-    status_raise(out, STATUS_WARNING, what, "");
 }
 
 const struct status_section section_loss = {
     .json = json_loss,
     .metrics = metrics_loss,
-    .judge = evaluate_loss,
+    .judge = mention_new_streams,
 };

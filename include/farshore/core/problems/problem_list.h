@@ -39,6 +39,8 @@
     PROBLEM(wrong_reads) \
     PROBLEM(stream_moved) \
     PROBLEM(unprotected) \
+    PROBLEM(no_mirror) \
+    PROBLEM(observer) \
     PROBLEM(check) \
     PROBLEM(watchers) \
     PROBLEM_LIST_WARNINGS \

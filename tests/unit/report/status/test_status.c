@@ -213,7 +213,7 @@ static void a_deleted_mirror_is_a_warning_as_long_as_it_is_shown(void **state)
     world.is_mirror_deleted = true;
     world_run(&world, 5);
     assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
-    assert_string_equal(why, "mirror AGENTESE_MIRROR LAST KNOWN");
+    assert_string_equal(why, "stream AGENTESE has no mirror in rg2");
     world_run(&world, 590);
     assert_int_equal(status_evaluate(world.model, LAG_WARN_NS, why, sizeof(why)), STATUS_WARNING);
     world_end(&world);

@@ -75,7 +75,7 @@ static void the_headline_and_the_row_agree_on_a_deleted_mirror(void **state)
     ui_dump(ui, &text);
     assert_non_null(strstr(text.text, "NO MIRROR"));
     assert_null(strstr(text.text, "mirror is LAST KNOWN"));
-    assert_non_null(strstr(text.text, "but a stream has no mirror"));
+    assert_non_null(strstr(text.text, "has no mirror in rg2"));
     strbuf_destroy(&text);
     ui_destroy(ui);
 }

@@ -240,7 +240,7 @@ static void a_warning_in_healthy_regions_is_named_in_the_headline(void **state)
     world_put(&world, (struct event){.type = EVT_OBSERVER,
                                      .u.observer = {.host = "ops-1", .age_ns = 600 * NS_PER_S}});
     look(120, 36, "");
-    assert_true(shows(1, ", but the observer has stopped"));
+    assert_true(shows(1, "the observer has stopped"));
 }
 
 static void a_healthy_start_is_one_event_and_the_log_has_all(void **state)
