@@ -14,6 +14,7 @@
 
 #include "congestion.h"
 #include "core/model/wiring.h"
+#include "restarts.h"
 
 int64_t judge_streams_interval(const struct model *model, uint32_t region)
 {
@@ -116,7 +117,13 @@ static enum link_state state_of_link(const struct model *model, const struct lin
     if (answering == 0 || is_connecting) {
         return LINK_UNKNOWN;
     }
-    return connected == answering ? LINK_UP : connected > 0 ? LINK_DEGRADED : LINK_DOWN;
+    if (connected > 0) {
+        return connected == answering ? LINK_UP : LINK_DEGRADED;
+    }
+    /* All outbound connections may have led to the one server that has shut down. */
+    return link->state != LINK_DOWN && region_is_restarting(model, link->to, CONNECTING_NS)
+               ? LINK_DEGRADED
+               : LINK_DOWN;
 }
 
 /* Is any server that answers connected to the region, or to a server of no configured region? */

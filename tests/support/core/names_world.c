@@ -67,6 +67,7 @@ static void post_stream(const struct replicas *stream, unsigned server)
         bool is_origin_in_rg1 = streams[RECLAIMED].name == NULL;
         int64_t active_ns = is_origin_in_rg1 ? world.unheard_ns[0] : 100 * WORLD_MS;
         active_ns = stream->is_backing_off ? LONG_AGO_NS : active_ns;
+        active_ns = stream->cut_at_ns != 0 ? world.now_ns - stream->cut_at_ns : active_ns;
         struct event mirror = world_mirror("APP", stream->name, stream->origin, active_ns);
         mirror.u.mirror.server = world_server_name(server);
         mirror.u.mirror.cluster = world_region_name(server);

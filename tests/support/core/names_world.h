@@ -32,6 +32,7 @@ struct replicas {
     const char *raft, *group; /* as in evt_stream */
     unsigned stopped;         /* servers whose replica has stopped */
     bool is_backing_off;      /* a mirror that has had no contact with its origin for minutes */
+    int64_t cut_at_ns;        /* or none since this time, unless it is 0 */
 };
 
 enum {

@@ -6,13 +6,14 @@
  *        and in time the age of the oldest message that the mirror lacks.
  * Rules: docs/develop/architecture.md, in this order: UNKNOWN never both sampled; LAST KNOWN no origin sample for
  *        three intervals; STALLED contact > 1.5 s; ASLEEP the same while the server's retry backs
- *        off after the origin's return; BEHIND time lag > 1 s; else CAUGHT UP. What is not known
- *        yet is UNKNOWN, never CAUGHT UP. Contact is judged as sampled: its age between samples is
- *        ours, not the mirror's.
+ *        off after the origin's return, a restart or a run's step; BEHIND time lag > 1 s; else CAUGHT UP.
+ *        What is not known yet is UNKNOWN, never CAUGHT UP. Contact is judged as sampled: its age
+ *        between samples is ours, not the mirror's.
  * See:   tests/unit/core/sources/test_model_mirrors.c
  */
 #include "core/health/recovery/moved.h"
 #include "core/health/regions/witness_impl.h"
+#include "core/health/restarts.h"
 #include "core/health/run_effects.h"
 #include "core/health/stream_life.h"
 #include "core/model/model_impl.h"
@@ -129,6 +130,27 @@ static bool is_just_back(const struct model *model, const struct mirror_row *row
            !judge_is_link_quiet(model, origin->region, mirror->region);
 }
 
+static bool is_silent_too_long(const struct model *model, const struct mirror_row *row)
+{
+    int64_t since_ns = row->contact_mono_ns != NEVER ? row->contact_mono_ns : row->since.mono_ns;
+    return model_age(model, since_ns) > RUN_STALL_MOST_NS;
+}
+
+/* True if a rolling restart or a run explains why the mirror, which was not STALLED before, has no contact. */
+static bool is_interrupted(const struct model *model, const struct mirror_row *row)
+{
+    uint32_t region = model->streams[row->stream].region;
+    uint32_t origin_region = model->streams[row->origin].region;
+    const struct link_row *link = model_find_link(model, region, origin_region);
+    if (row->state == MIRROR_STALLED || (link != NULL && link->state == LINK_DOWN) ||
+        is_silent_too_long(model, row)) {
+        return false;
+    }
+    return region_is_restarting(model, region, ASLEEP_NS) ||
+           region_is_restarting(model, origin_region, ASLEEP_NS) ||
+           run_explains(model, EFFECT_MIRROR_STATE, row->stream);
+}
+
 /* True if the origin's numbers were just handed over and our first sample is still due. */
 static bool awaits_first_sample(const struct model *model, const struct stream_row *origin)
 {
@@ -187,7 +209,8 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
     /* If the leader stops reporting while replicas continue, assume that it has no contact. */
     bool is_unreported = model_age(model, row->report_mono_ns) > MISSES * interval;
     if (silence_of(row) > CONTACT_STALLED_NS || is_unreported) {
-        return is_just_back(model, row) ? MIRROR_ASLEEP : MIRROR_STALLED;
+        return is_just_back(model, row) || is_interrupted(model, row) ? MIRROR_ASLEEP
+                                                                      : MIRROR_STALLED;
     }
     int64_t lag = judge_lag(model, row, &lag_ns, &is_at_least);
     if (lag > 0 && is_at_least && lag_ns <= LAG_BEHIND_NS) {
@@ -246,6 +269,7 @@ void judge_mirror_attention(struct model *model, uint32_t mirror)
     struct mirror_row *row = &model->mirrors[mirror];
     bool has_warning = !row->is_gone && !row->is_hidden && row->state != MIRROR_CAUGHT_UP;
     bool is_intended = has_warning && model_age(model, row->since.mono_ns) <= RUN_STALL_MOST_NS &&
+                       !is_silent_too_long(model, row) &&
                        run_explains(model, EFFECT_MIRROR_STATE, row->stream);
     attention_update(&row->attention, model->mono_ns, has_warning && !is_intended);
 }

@@ -157,6 +157,24 @@ static void set_gateway(const struct model *model, const struct link_row *link, 
 
 /* ---- mirrors ---- */
 
+/* Mirrors that wait for their next retry say nothing about their origins' region. */
+static bool are_mirrors_asleep(const struct model *model, uint32_t region, uint32_t other)
+{
+    bool is_any_asleep = false;
+    for (uint32_t i = 0; i < model->mirror_count; i++) {
+        const struct mirror_row *row = &model->mirrors[i];
+        if (row->is_gone || model->streams[row->stream].region != other ||
+            model->streams[row->origin].region != region) {
+            continue;
+        }
+        if (row->state == MIRROR_STALLED || row->state == MIRROR_LAST_KNOWN) {
+            return false;
+        }
+        is_any_asleep = is_any_asleep || row->state == MIRROR_ASLEEP;
+    }
+    return is_any_asleep;
+}
+
 static void set_mirrors(const struct model *model, uint32_t region, uint32_t other,
                         struct witness *out)
 {
@@ -175,7 +193,9 @@ static void set_mirrors(const struct model *model, uint32_t region, uint32_t oth
     bool is_asleep = model_age(model, back_mono_ns) < ASLEEP_NS &&
                      contact->contact_mono_ns < back_mono_ns &&
                      !judge_is_link_quiet(model, region, other);
-    out->says = is_in_contact ? SAYS_UP : is_asleep ? SAYS_NOTHING : SAYS_SILENT;
+    out->says = is_in_contact                                           ? SAYS_UP
+                : is_asleep || are_mirrors_asleep(model, region, other) ? SAYS_NOTHING
+                                                                        : SAYS_SILENT;
 }
 
 /* ---- the meta leader ---- */

@@ -419,6 +419,40 @@ static void a_mirror_that_lost_contact_in_a_restart_is_asleep(void **state)
     assert_int_equal(state_after_silence(103), MIRROR_STALLED);
 }
 
+static void shut_down_first_server(void)
+{
+    pass(120);
+    world.is_alive[0] = false;
+    world_post(&world, &(struct event){.type = EVT_BYE,
+                                       .u.bye = {.server = world_server_name(0),
+                                                 .id = "NA1",
+                                                 .cluster = "rg1",
+                                                 .kind = BYE_SHUTDOWN}});
+}
+
+static void a_mirror_is_asleep_while_a_server_is_shut_down(void **state)
+{
+    (void)state;
+    shut_down_first_server();
+    streams[MIRROR].cut_at_ns = world.now_ns;
+    pass(80);
+    assert_int_equal(state_after_silence(80), MIRROR_ASLEEP);
+    assert_false(world_has_change(&world, "STALLED"));
+    pass(20);
+    assert_int_equal(state_after_silence(100), MIRROR_STALLED);
+}
+
+static void gateways_get_five_seconds_to_reconnect_after_a_shutdown(void **state)
+{
+    (void)state;
+    shut_down_first_server();
+    world.is_cut[1][0] = true;
+    pass(3);
+    assert_int_equal(world_link(&world, "rg2", "rg1").state, LINK_DEGRADED);
+    pass(3);
+    assert_int_equal(world_link(&world, "rg2", "rg1").state, LINK_DOWN);
+}
+
 static void no_flood_of_warnings_pushes_the_outage_out_of_the_log(void **state)
 {
     (void)state;
@@ -434,9 +468,9 @@ static void stall_in_move(void)
 {
     pass(120); /* until a mirror without contact is no longer in back-off */
     begin_run("switchover", "move.APP/ORDERS");
-    streams[MIRROR].is_backing_off = true;
+    streams[MIRROR].cut_at_ns = world.now_ns;
     probe(8, WRITE_TAKEN);
-    assert_true(is_folded("ORDERS_MIRROR  CAUGHT UP -> STALLED"));
+    assert_true(is_folded("ORDERS_MIRROR  CAUGHT UP -> ASLEEP"));
 }
 
 static void a_mirror_may_stall_for_two_minutes_while_its_origin_moves(void **state)
@@ -444,12 +478,13 @@ static void a_mirror_may_stall_for_two_minutes_while_its_origin_moves(void **sta
     (void)state;
     stall_in_move();
     probe(100, WRITE_TAKEN);
-    expect_one_line("ORDERS_MIRROR  CAUGHT UP -> STALLED", SEV_INFO);
+    expect_one_line("ORDERS_MIRROR  CAUGHT UP -> ASLEEP", SEV_INFO);
     assert_false(has_mirror_warning());
     probe(30, WRITE_TAKEN);
     assert_true(has_mirror_warning());
-    expect_one_line("ORDERS_MIRROR  CAUGHT UP -> STALLED", SEV_CRIT);
-    assert_false(is_folded("ORDERS_MIRROR  CAUGHT UP -> STALLED"));
+    expect_one_line("ORDERS_MIRROR  CAUGHT UP -> ASLEEP", SEV_WARN);
+    assert_int_equal(world_mirror_view(&world, "APP", "ORDERS_MIRROR").state, MIRROR_STALLED);
+    assert_false(is_folded("ORDERS_MIRROR  CAUGHT UP -> ASLEEP"));
 }
 
 static void a_line_stays_folded_when_the_run_then_promotes_its_mirror(void **state)
@@ -468,8 +503,7 @@ static void a_stall_is_news_once_a_gateway_fails(void **state)
     stall_in_move();
     world.is_cut[0][1] = world.is_cut[1][0] = true;
     probe(3, WRITE_TAKEN);
-    assert_false(is_folded("ORDERS_MIRROR  CAUGHT UP -> STALLED") ||
-                 is_folded("gateway rg1 -> rg2"));
+    assert_false(is_folded("ORDERS_MIRROR  ASLEEP -> STALLED") || is_folded("gateway rg1 -> rg2"));
     probe(10, WRITE_TAKEN);
     assert_true(has_mirror_warning());
 }
@@ -728,6 +762,8 @@ int main(void)
         TEST(a_step_that_is_unknown_here_may_pause_any_stream),
         TEST(a_stall_deserves_attention_after_ten_seconds),
         TEST(a_mirror_that_lost_contact_in_a_restart_is_asleep),
+        TEST(a_mirror_is_asleep_while_a_server_is_shut_down),
+        TEST(gateways_get_five_seconds_to_reconnect_after_a_shutdown),
         TEST(no_flood_of_warnings_pushes_the_outage_out_of_the_log),
         TEST(a_mirror_may_stall_for_two_minutes_while_its_origin_moves),
         TEST(a_line_stays_folded_when_the_run_then_promotes_its_mirror),
