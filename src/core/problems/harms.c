@@ -15,7 +15,7 @@ static bool is_lasting_harm(const struct problem *problem)
     return problem->harms != 0 && problem->severity >= SEV_WARN && !problem->is_clearing &&
            problem->for_ns >= problem->kind->webhook.after_ns && problem->kind != &problem_region &&
            !PROBLEM_IS(problem, &problem_check, &problem_kubernetes, &problem_unprotected,
-                       &problem_storage_low);
+                       &problem_no_mirror, &problem_storage_low);
 }
 
 static bool is_same(const struct harm_row *harm, const struct problem *problem)
