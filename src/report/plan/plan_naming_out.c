@@ -6,7 +6,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/formats/plan_phase.h"
+#include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/plan/estimate.h"
+#include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/report/plan_out.h"
 
@@ -162,6 +164,8 @@ void plan_naming_json(const struct plan_stream *stream, struct json_out *out)
     if (naming->gap.sequences > 0) {
         json_int(out, "sequence_gap", naming->gap.sequences);
     }
+    uint64_t returning = json_u64(json_span_text(stream->record), HOLES_RETURNING);
+    JSON_ADD(out, JSON_IF(returning > 0, JSON_UINT("removed_may_return", returning)));
     bool is_deleted = naming->is_reclaimed;
     json_text(out, "tail_mirror",
               is_deleted ? name_of(&names_plan_tail_state, naming->tail) : NULL);
