@@ -252,12 +252,12 @@ class Jobs(Application):
     """A worker gives jobs up, postpones one, finishes those after it, and leaves some waiting.
 
     The ack floor passes the given-up jobs before one is postponed. Above the floor, no server says which jobs were given up, so a failover
-    delivers them again. The plan says that a work queue with given-up jobs loses its ids, so its publisher retries nothing.
+    delivers them again.
     """
 
     name, config = "A_JOBS", {"subjects": ["a.jobs"], "retention": "workqueue", "duplicate_window": HOUR}
     worker_config = {"max_deliver": 2, "ack_wait": HOUR}
-    given_up, has_retries = 2, False
+    given_up, has_retries = 2, True
 
     def add(self, connection, job):
         return send(connection, self.config["subjects"][0], job, {"Nats-Msg-Id": job})
@@ -302,12 +302,11 @@ class Jobs(Application):
 class Mail(Jobs):
     name, config = "A_MAIL", {**Jobs.config, "subjects": ["a.mail"]}
     worker_config = {"ack_wait": HOUR}
-    given_up, has_retries = 0, True
+    given_up = 0
 
 
 class Notices(Jobs):
     name, config = "A_NOTICES", {**Jobs.config, "subjects": ["a.notices"], "retention": "interest"}
-    has_retries = True
 
 
 APPLICATIONS = (Events, Ledger, Quiet, QuietBucket, Statuses, Latest, Files, Charges, Jobs, Mail, Notices)

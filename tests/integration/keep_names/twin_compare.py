@@ -3,6 +3,7 @@ import collections
 import json
 import re
 
+from checks import ApiError
 from matrix_compare import Difference, read_state
 
 # A recovered or moved message loses the headers that instruct the server, and may get an id and farshore's own.
@@ -12,10 +13,16 @@ Twin = collections.namedtuple("Twin", "state subjects consumers")  # the last tw
 
 
 def read_twin(connection, name):
-    consumers = sorted(each for each in connection.api("CONSUMER.NAMES." + name)["consumers"]
-                       if not each.startswith(("FARSHORE_", "JS_MIRROR_", "JS_SRC_")))
-    subjects = connection.api("STREAM.INFO." + name, {"subjects_filter": ">"})["state"].get("subjects", {})
-    return Twin(read_state(connection, name, consumers, 30), subjects, consumers)
+    """A Twin, or why the stream cannot be read."""
+    try:
+        subjects = connection.api("STREAM.INFO." + name, {"subjects_filter": ">"}, 10)["state"].get("subjects", {})
+        consumers = sorted(each for each in connection.api("CONSUMER.NAMES." + name)["consumers"]
+                           if not each.startswith(("FARSHORE_", "JS_MIRROR_", "JS_SRC_")))
+        state = read_state(connection, name, consumers, 10)
+        silent = [each for each in consumers if each not in state.consumers or not state.consumers[each].config]
+        return f"the consumers {silent} do not respond" if silent else Twin(state, subjects, consumers)
+    except ApiError as error:
+        return str(error)
 
 
 def contents(state):
@@ -47,15 +54,27 @@ def compare_sequences(restarted, failed_over, replicated_seq):
         yield Difference("twin-sequences", f"the messages {moved} have other sequences")
 
 
+def open_sequences(state, consumer, replicated_seq):
+    """After a restart or a move, num_pending of a last_per_subject consumer leaves out the replaced values that it does deliver."""
+    config, waiting = state.consumers[consumer]
+    if config["deliver_policy"] != "last_per_subject":
+        return waiting
+    subjects = {state.messages[seq][0] for seq in waiting}
+    return {*waiting, *(seq for seq, (subject, _, _) in state.messages.items() if seq > replicated_seq and subject in subjects)}
+
+
 def compare_twins(restarted, failed_over, replicated_seq, has_ordered_acks=True):
     """replicated_seq is that of the stream's newest message before its stranded tail."""
+    if isinstance(restarted, str) or isinstance(failed_over, str):
+        yield Difference("twin-unreadable", failed_over if isinstance(failed_over, str) else f"after the restart: {restarted}")
+        return
     ours, theirs = contents(restarted.state), contents(failed_over.state)
     yield from compare_counted("consumers", restarted.consumers, failed_over.consumers)
+    shared = set(ours.values()) & set(theirs.values())  # any other message is the stream's difference
     for name in set(restarted.consumers) & set(failed_over.consumers) if has_ordered_acks else ():
-        yield from compare_counted("open", [ours[seq] for seq in restarted.state.consumers[name].waiting],
-                                   [theirs[seq] for seq in failed_over.state.consumers[name].waiting], name)
-    if restarted.state.config["retention"] == "interest":  # the servers may remove at any time what no consumer waits for
-        return
+        waiting = ([messages[seq] for seq in open_sequences(twin.state, name, replicated_seq) if messages[seq] in shared]
+                   for twin, messages in ((restarted, ours), (failed_over, theirs)))
+        yield from compare_counted("open", *waiting, name)
     differences = list(compare_counted("messages", ours.values(), theirs.values()))
     yield from differences
     if not differences and restarted.state.config["retention"] == "limits":  # a queue's recovered jobs follow the newer ones
@@ -65,3 +84,35 @@ def compare_twins(restarted, failed_over, replicated_seq, has_ordered_acks=True)
                 for twin in (restarted, failed_over)]
     if not differences and listings[0] != listings[1]:
         yield Difference("twin-listing", f"{listings[1]} instead of {listings[0]}")
+
+
+class Statements:
+    """What the JSON of a failover's plan says about each stream."""
+
+    def __init__(self, plan):
+        self.streams, self.guards = {stream["stream"]: stream for stream in plan["streams"]}, plan["guards"]
+
+    def keeps_name(self, name):
+        return self.streams.get(name, {}).get("keeps_name", False)
+
+    def finding(self, name, kind):
+        """The text of the guards' findings of this kind, or ""."""
+        return " ".join(guard["text"] for guard in self.guards if (guard["reason"]["subject"], guard["reason"]["kind"]) == (name, kind))
+
+    def dropped(self, name):
+        """How many old messages of its mirror the new stream does not get."""
+        found = re.search(r"up to (\d+)", self.finding(name, "older"))
+        return int(found[1]) if found else 0
+
+    def excuse(self, name, difference, origin, origin_tail):
+        """How the plan has announced this difference, or None. A mirror has an origin, with so many stranded messages."""
+        stream = self.streams.get(name, {})
+        if stream.get("name_obstacle"):
+            return "it cannot keep its name"
+        if difference.kind.endswith("-extra") and difference.count <= origin_tail and self.finding(origin, "copy-ahead"):
+            return "a copy in the dead region gets the tail again"
+        if difference.kind == "twin-messages-extra" and difference.count <= stream.get("removed_may_return", 0):
+            return "removed messages may return"
+        if difference.kind == "twin-open-extra" and difference.consumer in re.findall(r"[\w-]+", self.finding(name, "replaced-values")):
+            return "a consumer gets replaced values"
+        return None

@@ -3,17 +3,20 @@
 
 Two deployments get the same generated streams (matrix_generate.py) and the same applications (twin_apps.py). One has no farshore, and its
 servers restart. The other loses its link and then its primary, fails over, returns through gates, reconciles and fails back, with all the
-comparisons of matrix.py. Afterwards their messages, keys, objects, open jobs and listings are equal, apart from the sequences of recovered
-and moved messages. No warning excuses a difference, unless the stream is not replicated or stays behind, or its mirror was made by hand.
+comparisons of matrix.py. After the reconcile and after the failback, their messages, keys, objects, open jobs and listings are equal, apart
+from the sequences of recovered and moved messages. Only the failover's plan can excuse a difference (twin_compare.py), and none of an
+application. A run reports all differences at its end.
 
 Usage: twin_restart.py FARSHORE [SEED...]
 
 Without seeds, the PARTS run. Seeds and FARSHORE_MATRIX_STREAMS and FARSHORE_MATRIX_KEEP are as in matrix.py, but there are no traits.
 With an odd seed, the regions have one server each.
 """
+import base64
 import concurrent.futures
 import contextlib
 import copy
+import dataclasses
 import re
 import signal
 import socket
@@ -23,19 +26,23 @@ import gate
 import guards
 import matrix
 import parts
-from checks import check, retry
+from checks import ApiError, check, retry
 from deployment import ACCOUNT
-from matrix_compare import KEEPS_REMOVED, LEFT_OUT, NOT_MIRRORING, RENAMED, Difference, State
+from matrix_compare import LEFT_OUT, RENAMED, State
 from matrix_generate import fit_replicas, generate
 from matrix_lab import Lab
 from matrix_traits import Trait, settle
 from relay import Relay
 from servers import TERM, server_version
 from testbed import Testbed
-from twin_apps import APPLICATIONS, send
-from twin_compare import compare_twins, read_twin
+from twin_apps import APPLICATIONS, Jobs
+from twin_compare import Statements, compare_twins, read_twin
 
-PARTS = {"applications": matrix.Part(0, (), 1, False), "quick": matrix.QUICK, "rare": matrix.PARTS[Lab.topology]["rare"]}
+QUICK, RARE = (matrix.PARTS[Lab.topology][name] for name in ("quick", "rare"))
+# `short` has a bucket, an interest stream, a counter, a sourcing stream, a full stream, one in memory, and one with a hand-made mirror.
+PARTS = {"short": matrix.Part(0, (1, 6, 7, 16, 19, 24, 36), 1, False), "kinds": matrix.Part(0, (*QUICK.streams, *RARE.streams), 1, False),
+         "quick": QUICK, "rare": RARE}
+TAIL_MIRROR = "FARSHORE_TAIL_"
 COPY_BYTES = 4096  # a stream with a smaller max_bytes gets no tail: a copy's id takes room, and would push out other messages
 
 
@@ -76,9 +83,10 @@ class FailingLab(Lab):
             link.is_cut = is_cut
 
     def lose(self, region):
+        """Under the arbiter, which has no store, the servers refuse to raise a max_bytes."""
         self.kill(region)
         self.cut_links(False)
-        self.wait_for_meta_leader()
+        self.move_meta_leader("arbiter")
 
     def forget_meta_state(self, region):
         """The gates do that here."""
@@ -88,18 +96,20 @@ class FailingLab(Lab):
 
 
 class RestartedLab(Lab):
-    """Only the primary, without farshore. It keeps in files what the other has in memory, so that its restart loses nothing."""
+    """Without farshore. East restarts. What is in memory is in west, and so survives as it does in a rolling restart."""
 
     def __init__(self):
         self.traits, self.refusals = [], []
-        Testbed.__init__(self, {"east": 3}, accounts=(ACCOUNT,), has_tls=False)
+        Testbed.__init__(self, {"east": 1, "west": 1}, accounts=(ACCOUNT,), has_tls=False)
 
     def build(self, cases):
-        cases = copy.deepcopy(cases)
+        cases = [fit_replicas(case, 1) for case in copy.deepcopy(cases)]
         for case in cases:
-            case.config.pop("storage", None)
-            for consumer in case.consumers:
-                consumer.config.pop("mem_storage", None)
+            if case.config.get("storage") == "memory":
+                case.config["placement"] = {"cluster": "west"}
+            else:
+                for consumer in case.consumers:
+                    consumer.config.pop("mem_storage", None)
         self.create(cases)
         self.each("east", lambda connection, case: self.play(connection, case, case.writes), cases)
         self.each("east", self.change, cases)
@@ -117,11 +127,30 @@ class RestartedLab(Lab):
 def tail_of(case, state):
     """Two equal messages, if the order of the tail and the later write cannot decide what the stream keeps."""
     config = state.config
-    is_lost_in_a_crash = case.config.get("storage") == "memory" or config.get("persist_mode") == "async" or config.get("no_ack")
     is_tight = 0 < config["max_bytes"] < COPY_BYTES or (config["discard"] == "new" and 0 < config["max_msgs"] < len(state.messages) + 3)
-    if is_lost_in_a_crash or is_tight or not state.accepts_writes() or case.kind == "object" or config.get("discard_new_per_subject"):
+    if is_tight or not state.accepts_writes() or case.kind == "object" or config.get("discard_new_per_subject"):
         return []
-    return [(f"{case.prefix}.tail", *(("", {"Nats-Incr": "+3"}) if config.get("allow_msg_counter") else ("tail", {})))] * 2
+    return [("publish", f"{case.prefix}.tail", *(({"Nats-Incr": "+3"}, "") if config.get("allow_msg_counter") else ({}, "tail")))] * 2
+
+
+def is_volatile(case):
+    """Does a crash lose its last messages, unless a tail mirror has them?"""
+    return case.config.get("storage") == "memory" or case.config.get("persist_mode") == "async"
+
+
+def strand(lab, connection, case, tail):
+    """Writes the tail, and waits until it is in files."""
+    def last_seq():
+        return connection.api("STREAM.INFO." + case.name)["state"]["last_seq"]
+
+    def last_sourced_seq():
+        """The tail mirror's own sequences leave out a value that was replaced before it could be copied."""
+        message = connection.api("STREAM.MSG.GET." + TAIL_MIRROR + case.name, {"last_by_subj": ">"})["message"]
+        return int(re.search(rb"Nats-Stream-Source: \S+ (\d+)", base64.b64decode(message["hdrs"]))[1])
+
+    wanted = last_seq() + len(tail)
+    lab.play(connection, case, tail)
+    retry(f"the tail of {case.name}", lambda: (last_sourced_seq() if tail and is_volatile(case) else last_seq()) >= wanted, 60)
 
 
 class Twins(Trait):
@@ -131,15 +160,24 @@ class Twins(Trait):
         self.cases, self.restarted = cases, restarted
         self.ours, self.theirs = ([kind(seed) for kind in APPLICATIONS] for _ in range(2))
         self.streams = tuple(application.name for application in self.ours)
-        self.replicated_seqs = {}
+        self.replicated_seqs, self.tails = {}, {}
         self.keeps_name = None  # says so of a stream, once `check` has run
 
     def play(self, lab, step, region="east"):
         """Returns how the observations differ."""
-        wanted, found = (site.each(where, lambda connection, application: getattr(application, step)(connection), applications)
-                         for site, where, applications in ((self.restarted, "east", self.ours), (lab, region, self.theirs)))
-        return [f"{name}: {what}: {found[name][what]}, but after a restart {value}"
-                for name in wanted for what, value in (wanted[name] or {}).items() if found[name][what] != value]
+        def play_one(connection, application):
+            try:
+                return {"error": None, **(getattr(application, step)(connection) or {})}
+            except ApiError as error:
+                return {"error": str(error)}
+
+        wanted, found = self.restarted.each("east", play_one, self.ours), lab.each(region, play_one, self.theirs)
+        return [f"{name}: {step}: {what}: {found[name].get(what)}, and after a restart {value}" for name in wanted
+                for what, value in wanted[name].items() if found[name].get(what) != value or (what == "error" and value)]
+
+    def prepare(self, lab, step):
+        if problems := self.play(lab, step):
+            sys.exit(f"the applications fail before the outage: {problems}")
 
     def wait_for_mirrors(self, lab):
         for name in self.streams:
@@ -149,14 +187,14 @@ class Twins(Trait):
     def build(self, lab):
         for site in (self.restarted, lab):
             for application in self.ours:
-                site.add_stream(ACCOUNT, "east", application.name, num_replicas=len(lab.regions["east"]), **application.config)
+                site.add_stream(ACCOUNT, "east", application.name, **application.config)
                 if application.worker_config:
                     site.add_consumer(application.name, "worker", **application.worker_config)
 
     def use(self, lab):
-        self.play(lab, "write")
+        self.prepare(lab, "write")
         self.wait_for_mirrors(lab)
-        self.play(lab, "remove")
+        self.prepare(lab, "remove")
 
     @staticmethod
     def lacks_sample(lab, name):
@@ -171,32 +209,23 @@ class Twins(Trait):
             matrix.log("the observer has not saved the removed messages of", *names)
         states = self.restarted.read(self.cases, "east")
         self.replicated_seqs = {name: max(state.messages, default=0) for name, state in states.items()}
-        # Sourced and published messages interleave by chance, so the twins' sequences and ack floors differ from the start.
-        self.replicated_seqs |= {case.name: 0 for case in self.cases if case.kind == "sourcing"}
-        self.play(lab, "write_last")
+        tail_mirrors = {name.removeprefix(TAIL_MIRROR) for name in lab.names() if name.startswith(TAIL_MIRROR)}
+        self.prepare(lab, "write_last")
         self.wait_for_mirrors(lab)
         lab.cut_links(True)
-        self.play(lab, "write_tail")
-        for site in (lab, self.restarted):
-            site.each("east", lambda connection, case: [send(connection, *message) for message in tail_of(case, states[case.name])],
-                      [case for case in self.cases if self.keeps_name(case.name)])
+        self.prepare(lab, "write_tail")
+        stranded = [dataclasses.replace(case, config=states[case.name].config) for case in self.cases  # an update may have set no_ack
+                    if self.keeps_name(case.name) and (case.name in tail_mirrors or not is_volatile(case))]
+        self.tails = {case.name: tail_of(case, states[case.name]) for case in stranded}
+        lab.each("east", lambda connection, case: strand(lab, connection, case, self.tails[case.name]), stranded)
+        self.restarted.each("east", lambda connection, case: self.restarted.play(connection, case, self.tails[case.name]), stranded)
 
     def in_outage(self, lab):
         self.restarted.restart([*self.streams, *(case.name for case in self.cases)])
         return []
 
-    def compare(self, lab, name, has_ordered_acks=True):
-        """A queue removes a finished job a moment after its ack."""
-        def read(site):
-            with site.connect("east") as connection:
-                return read_twin(connection, name)
-        return settle(lambda: list(compare_twins(read(self.restarted), read(lab), self.replicated_seqs[name], has_ordered_acks)), 3)
-
     def judge(self, lab, verb, region, is_announced):
-        if verb == "failover":
-            return self.play(lab, "resume", region)
-        return [f"{application.name}: {difference.kind}: {difference.text}" for application in self.ours
-                for difference in self.compare(lab, application.name, not application.worker_config)] + self.play(lab, "finish")
+        return self.play(lab, "resume" if verb == "failover" else "finish", region)
 
 
 class TwinTrial(matrix.Trial):
@@ -204,17 +233,25 @@ class TwinTrial(matrix.Trial):
 
     def __init__(self, lab, label, cases):
         super().__init__(lab, label, cases)
-        (self.twins,), self.notes = lab.traits, ""  # what the guards of the latest plan say
+        (self.twins,), self.stated = lab.traits, None  # by the failover's plan
         self.twins.keeps_name = lambda name: not self.announced.has(name, (*LEFT_OUT, *RENAMED))
+
+    def plan(self, verb, retries):
+        plan, options = super().plan(verb, retries)
+        if verb == "failover":
+            self.stated = Statements(plan)
+            for application in (*self.twins.ours, *self.twins.theirs):
+                if application.name == Jobs.name:
+                    application.has_retries = not self.stated.finding(Jobs.name, "forgets-ids")
+        return plan, options
 
     def has_plan_warned(self, name, difference):
         """The tail of a full stream has pushed out its oldest messages, in the twin too."""
-        dropped = re.search(rf"^{name}_MIRROR has up to (\d+) old messages? that {name} had already dropped", self.notes, re.M)
-        is_dropped = difference.kind == "messages-missing" and dropped and difference.count <= int(dropped[1])
+        is_dropped = (difference.kind == "messages-missing" and name not in self.reread
+                      and difference.count <= min(self.stated.dropped(name), len(self.twins.tails.get(name, ()))))
         return is_dropped or super().has_plan_warned(name, difference)
 
     def waivers(self, verb, plan):
-        self.notes = "\n".join(guard["text"] for guard in plan.get("guards", ()))
         return [*super().waivers(verb, plan), *(self.TAIL_WAIVERS if verb == "failover" else ())]
 
     def write_all(self, verb, cases, expected, named, region):
@@ -227,38 +264,54 @@ class TwinTrial(matrix.Trial):
 
     def return_east(self):
         super().return_east()
-        imports = gate.export(self.lab)
-        streams = ",".join([*self.twins.streams, *filter(self.twins.keeps_name, self.reread)])
-        result = self.lab.act("reconcile", "--streams", streams, *imports,
-                              retry_on=guards.AFTER_RESTART, run_options=("--parallel", "8"))
+        streams = ",".join([*self.twins.streams, *filter(self.stated.keeps_name, self.reread)])
+        try:
+            result = self.lab.act("reconcile", "--streams", streams, *gate.export(self.lab),
+                                  retry_on=guards.AFTER_RESTART, run_options=("--parallel", "8"))
+        except guards.Unstated as error:
+            result = {"result": "REFUSED", "text": str(error)}
         self.keep("run-reconcile", result)
         matrix.log(f"the reconcile is {result.get('result')}: {result.get('text')}")
         if result.get("result") != "DONE" or " 0 messages recovered" in result["text"]:
             self.fail("the reconcile has not recovered the tail")
+        self.judge_twins("reconcile", "west")
 
     def read_restarted(self, cases, before):
         """The twin judges what the reconcile has changed, and the failback must leave that as it is."""
-        reconciled = self.lab.read([case for case in self.cases if case.name in self.reread], "west")
-        return {name: state for name, state in reconciled.items() if isinstance(state, State)} | super().read_restarted(cases, before)
+        reconciled = self.lab.read([case for case in self.cases if case.name in self.reread or case.kind == "chained"], "west")
+        return super().read_restarted(cases, before) | {name: state for name, state in reconciled.items() if isinstance(state, State)}
 
-    def judge_twin(self, case, differences):
-        is_handmade = case.mirror == "plain" or "retention" in case.update
-        for difference in differences:
-            if self.announced.has(case.name, (NOT_MIRRORING,)) or not self.twins.keeps_name(case.name):
-                self.excused["differs from its twin, and is not replicated or stays behind"].add(case.name)
-            elif is_handmade and difference.kind.endswith("-extra") and self.announced.has(case.name, KEEPS_REMOVED):
-                self.excused["has more than its twin, because no holes are saved for a mirror that was made by hand"].add(case.name)
-            else:
-                self.judge("failback", case.name, [difference])
+    def excuse(self, name, difference):
+        if name in self.twins.streams:
+            return None
+        origin = next(case.config.get("mirror", {}).get("name") for case in self.cases if case.name == name)
+        return self.stated.excuse(name, difference, origin, len(self.twins.tails.get(origin, ())))
+
+    def judge_twins(self, verb, region):
+        """Every stream, wherever it is. A queue removes a finished job a moment after its ack, so a difference has to last."""
+        def read(connection, stream):
+            return read_twin(connection, stream.name)
+
+        def find_unstated():
+            ours, theirs = self.twins.restarted.each("east", read, streams), self.lab.each(region, read, streams)
+            for name in ours:
+                found[name] = list(compare_twins(ours[name], theirs[name], self.twins.replicated_seqs[name], name not in queues))
+            streams[:] = [stream for stream in streams if not all(self.excuse(stream.name, each) for each in found[stream.name])]
+            return streams
+
+        found, streams = {}, [*self.cases, *self.twins.ours]
+        queues = {application.name for application in self.twins.ours if application.worker_config}  # `finish` compares their open jobs
+        settle(find_unstated, 8)
+        for name, differences in found.items():
+            for difference in differences:
+                if reason := self.excuse(name, difference):
+                    matrix.log(f"{verb}: {name}: {difference.kind}: {difference.text:.200}; {reason}")
+                    self.excused[f"differs from its twin, and the plan says that {reason}"].add(name)
+                else:
+                    self.judge(verb, name, [difference])
 
     def drain_all(self, cases, expected, named):
-        self.twins.restarted.read(cases, "east")  # until what expires is gone
-        for case in cases:
-            is_sized_otherwise = case.config.get("storage") == "memory" and 0 < case.config.get("max_bytes", 0) < COPY_BYTES
-            if case.name in named and not is_sized_otherwise:  # than its twin, which is in files
-                self.judge_twin(case, self.twins.compare(self.lab, case.name, case.kind != "sourcing"))
-        if (lacking := {case.name for case in cases} - set(named)) - self.left_out:
-            self.judge("failback", min(lacking), [Difference("twin-streams-missing", str(sorted(lacking)))])
+        self.judge_twins("failback", "east")
         super().drain_all(cases, expected, named)
 
 
@@ -267,6 +320,8 @@ def play(farshore, label):
     cases = [fit_replicas(case, part.servers) for case in matrix.restrict(generate(part.seed, part.streams, server_version()))]
     for case in cases:  # only a stored message shows that these accept writes
         case.is_written_in_standby |= case.kind == "counter" or bool((case.config | case.update).get("no_ack"))
+        if case.kind == "feed":  # after the sourcing stream's own messages, or the two would interleave by chance
+            case.writes, case.removals = [], case.writes
     matrix.log(f"{label}: {len(cases)} streams and {len(APPLICATIONS)} applications")
     with RestartedLab() as restarted, concurrent.futures.ThreadPoolExecutor() as threads:
         building = threads.submit(restarted.build, cases)
