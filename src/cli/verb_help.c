@@ -37,6 +37,13 @@ static const struct verb_page pages[] = {
      "applications that name a stream fail until you run reclaim.",
      .docs = "on-call/runbook.md", .example = "--from rg1 --to rg2",
      .heading = "The verbs of the runbook (docs/on-call/runbook.md)"},
+    {"evacuate",
+     "For a region that still responds, but has lost most of its servers or is too slow for a "
+     "switchover. It promotes the mirrors as a failover does, so no data crosses the link. An "
+     "origin "
+     "that works is drained first, and loses nothing; the plan shows the loss of the others. The "
+     "streams are unprotected until a failback or a demote.",
+     .docs = "guide/evacuate.md", .example = "--from rg1 --to rg2"},
     {"return",
      "Use it before the old region's servers start: without gates, they serve their old streams "
      "for some seconds. `plan return` shows the state of each server and the commands that start "

@@ -24,10 +24,10 @@
 const struct config_steps *config_steps_of(const struct config *config, enum plan_verb verb)
 {
     static const struct config_steps none = {0};
-    return verb == VERB_FAILOVER     ? &config->failover.steps
-           : verb == VERB_SWITCHOVER ? &config->switchover.steps
-           : verb == VERB_FAILBACK   ? &config->failback.steps
-                                     : &none;
+    return verb == VERB_FAILOVER || verb == VERB_EVACUATE ? &config->failover.steps
+           : verb == VERB_SWITCHOVER                      ? &config->switchover.steps
+           : verb == VERB_FAILBACK                        ? &config->failback.steps
+                                                          : &none;
 }
 
 struct custom_steps config_custom_steps(const struct config *config, enum plan_verb verb)

@@ -84,7 +84,8 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
     for (size_t i = options->step_count; i-- > 0;) {
         const struct plan_step *step = &options->steps[i];
         exec->rescue = step->kind == DO_RESCUE ? i : exec->rescue;
-        if (step->kind == DO_DRAIN && plan_step_value(step, PLAN_INTERIM) == NULL) {
+        if ((step->kind == DO_DRAIN && plan_step_value(step, PLAN_INTERIM) == NULL) ||
+            (step->kind == DO_QUIESCE && plan_step_value(step, PLAN_CATCH_UP) != NULL)) {
             exec->rereads_origins = true;
         }
     }

@@ -101,7 +101,7 @@ static char *take_flags(struct plan_request *request, char *words)
 {
     bool moves = verb_has(request->verb, VERB_MOVES_WORKLOADS);
     bool reconciles = verb_has(request->verb, VERB_AFTER_FAILOVER);
-    bool erases = request->verb == VERB_FAILOVER || verb_has(request->verb, VERB_RECLAIMS);
+    bool erases = verb_has(request->verb, VERB_FAILS_OVER | VERB_RECLAIMS);
     for (int i = 0; i < 4; i++) {
         words = take_flag(erases, "keep-removed", &request->keeps_removed, words);
         words = take_flag(moves, "without-kubernetes", &request->is_without_kubernetes, words);

@@ -120,6 +120,11 @@ DECLARE(drain,
         LIST(READS_BOTH, JSZ(SOMETIMES), FETCHES("{stream}"), COUNTS("{expect}"),
              STREAM(SOMETIMES, "MSG.GET.{expect}")),
         .reclaim = MIRROR);
+DECLARE(quiesce, LIST(JSZ(REQUIRED), STREAM(SOMETIMES, "INFO.{expect}"),
+                      STREAM(SOMETIMES, "MSG.GET.{stream}")));
+DECLARE(end_pulls, LIST(JSZ(REQUIRED), LISTS(REQUIRED, "{stream}"),
+                        CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"),
+                        CONSUMER(SOMETIMES, "CREATE.{stream}.*")));
 DECLARE(copy,
         LIST(READS_BOTH, FETCHES("{stream}"), FETCHES("{expect}"),
              STREAM(SOMETIMES, "PURGE.{tail}"), STREAM(SOMETIMES, "UPDATE.{stream}"),

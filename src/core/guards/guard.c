@@ -15,6 +15,7 @@
 #include "core/health/regions/hold_served.h"
 #include "core/plan/plan_select.h"
 #include "core/plan/plan_waivers.h"
+#include "core/plan/promotion/plan_evacuate.h"
 #include "core/util/store.h"
 #include "farshore/base/array.h"
 #include "farshore/core/guards/short_phrase.h"
@@ -342,6 +343,11 @@ static bool is_due(const struct guard_ctx *ctx)
     if (ctx->step == GUARD_ALL && ctx->guard->is_about_origins &&
         verb_has(ctx->plan->verb, VERB_NEEDS_DEATH) &&
         !verb_has(ctx->plan->verb, VERB_ONLY_RESCUES) && plan_is_past_origins(ctx->plan)) {
+        return false;
+    }
+    /* G75 and the step QUIESCE take the place of the guards that need a silent region. */
+    if ((ctx->guard->verbs == VERB_NEEDS_DEATH || ctx->guard == &guard_return) &&
+        plan_leaves_living(ctx->plan, ctx->model, ctx->from)) {
         return false;
     }
     if (ctx->facts->is_after_rescue) {

@@ -70,6 +70,7 @@ struct guard {
     GUARD(death)                                                                                   \
     GUARD(hold)                                                                                    \
     GUARD(life)                                                                                    \
+    GUARD(origin_quorum)                                                                           \
     GUARD(loss)                                                                                    \
     GUARD(fence)                                                                                   \
     GUARD(lock)                                                                                    \

@@ -83,7 +83,8 @@ static const struct {
 };
 
 #define BY(verb) (1u << VERB_##verb)
-#define FAILS_OVER (BY(FAILOVER) | BY(RECLAIM))
+#define LEAVES (BY(FAILOVER) | BY(EVACUATE))
+#define FAILS_OVER (LEAVES | BY(RECLAIM))
 #define FENCES (BY(FENCE) | BY(REOPEN))
 #define DEMOTES (BY(DEMOTE) | BY(FAILBACK))
 #define SWAPS (BY(SWITCHOVER) | BY(FAILBACK))
@@ -96,7 +97,7 @@ static const struct life_transition transitions[] = {
     /* state           goal              steps            verbs                       strategies */
     {LIFE_DOWN,        LIFE_FENCED,      STEPS_FENCE,     FAILS_OVER | FENCES,        SUPER_CLUSTER},
     {LIFE_FENCED,      LIFE_PROMOTED,    STEPS_PROMOTE,   FAILS_OVER | BY(PROMOTE),   SUPER_CLUSTER},
-    {LIFE_UNOPENED,    LIFE_PROMOTED,    STEPS_PROMOTE,   BY(FAILOVER),               SUPER_CLUSTER},
+    {LIFE_UNOPENED,    LIFE_PROMOTED,    STEPS_PROMOTE,   LEAVES,                     SUPER_CLUSTER},
     {LIFE_DOWN,        LIFE_UNOPENED,    STEPS_PROMOTE,   BY(FAILOVER) | BY(PROMOTE), ROWS_DOMAINS},
     {LIFE_UNOPENED,    LIFE_PROMOTED,    STEPS_OPEN,      BY(FAILOVER) | BY(PROMOTE), ROWS_DOMAINS},
     {LIFE_PROMOTED,    LIFE_PROMOTED,    STEPS_OPEN,      BY(FAILOVER),               ROWS_DOMAINS},

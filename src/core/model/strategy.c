@@ -83,6 +83,8 @@ static const char *const domain_refusals[VERBS] = {
     [VERB_RESCUE] = ACROSS "there is nothing to rescue: each has its own meta quorum",
     [VERB_OFFLINE] = ACROSS "no meta leader lists the other region's streams",
     [VERB_REOPEN] = ACROSS "a failover opens no fence window to reopen",
+    [VERB_EVACUATE] =
+        ACROSS "there is no evacuation: use a switchover, or stop the region and fail over",
     [VERB_RECLAIM] = ACROSS "there is no name to reclaim: a failover deletes no origin",
     [VERB_RETIRE] = ACROSS "there is nothing to retire: no meta group has both regions",
     [VERB_RELIEVE] = ACROSS "relieve is not supported; use `nats stream cluster step-down`",

@@ -48,6 +48,8 @@ static const struct kind_rate {
     [DO_PROVE] = {30, 2, 1},
     [DO_REMOVE] = {500, 14, 1},
     /* Other verbs and recipes. */
+    [DO_QUIESCE] = {600, 6, 0},
+    [DO_END_PULLS] = {30, 3, 1},
     [DO_MIRROR] = {600, 6, 3},
     [DO_RESTORE] = {300, 6, 3},
     [DO_SOURCE] = {500, 6, 3},

@@ -295,6 +295,7 @@ void plan_add_rescue(struct plan_ctx *ctx);
 void plan_add_peer_removal(struct plan_ctx *ctx); /* after a rescue, make the quorum last */
 void plan_add_rejoin(struct plan_ctx *ctx);       /* wait for the server that this has removed */
 void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wave);
+void plan_add_watchdog(struct plan_ctx *ctx); /* if plan_add_fences() added no fence itself */
 /* End the announcements of a first wave that was not the last. */
 void plan_add_withdrawals(struct plan_ctx *ctx);
 bool plan_needs_fence(const struct plan *plan, const struct plan_stream *stream);

@@ -34,6 +34,7 @@ static const struct {
     [VERB_PROMOTE] = {"mirror", "promoted", PHASE_OTHER},
     [VERB_CONSUMERS] = {"consumer", "recreated", PHASE_CONSUMERS},
     [VERB_FAILOVER] = {"stream", "failed over", PHASE_OTHER},
+    [VERB_EVACUATE] = {"stream", "evacuated", PHASE_OTHER},
     [VERB_SWITCHOVER] = {"stream", "switched over", PHASE_OTHER},
     [VERB_RECONCILE] = {NULL, "", PHASE_OTHER}, /* only its steps know the streams and messages */
     [VERB_DEMOTE] = {"stream", "mirrored again", PHASE_OTHER},

@@ -7,12 +7,15 @@
 
 #include "core/health/dns/standby_service.h"
 #include "core/health/judge.h"
+#include "core/health/origin_quorum.h"
 #include "core/health/regions/hold_served.h"
 #include "core/health/regions/witness_impl.h"
 #include "core/model/wiring.h"
+#include "core/plan/promotion/plan_evacuate.h"
 #include "core/plan/promotion/plan_unseen.h"
 #include "farshore/base/text.h"
 #include "farshore/core/views/view_account_api.h"
+#include "farshore/core/views/view_watchers.h"
 
 #define SKEW_NS (60 * NS_PER_S)    /* between the journal's clock and the servers' */
 #define VERDICT_NS (15 * NS_PER_S) /* beyond the hold, for a verdict after a stall */
@@ -95,7 +98,8 @@ static const char *find_unreported(const struct model *model, const struct plan 
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
         const struct region_row *row = &model->regions[i];
-        bool is_dying = i == from && verb_has(plan->verb, VERB_NEEDS_DEATH);
+        bool is_dying = i == from && verb_has(plan->verb, VERB_NEEDS_DEATH) &&
+                        !plan_leaves_living(plan, model, from);
         bool is_needed =
             from != ROW_NONE ? i == from || text_equal(row->name, plan->to) : row->is_configured;
         if (is_needed && !is_dying && may_report(model, plan, i) &&
@@ -149,6 +153,14 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
         return;
     }
     out->needs_streams = !judge_has_reported(model, model_find_region(model, plan->to));
+    if (plan_leaves_living(plan, model, region)) {
+        out->needs_watchers = view_awaits_watchers(model, false);
+        out->slow_server = find_slow_server(model, ROW_NONE);
+        out->needs_verdict =
+            plan_has_cut_off(plan, model) && servers_hold_left_ns(model, region, false) > 0;
+        out->hold_left_ns = out->needs_verdict ? servers_hold_left_ns(model, region, false) : -1;
+        return;
+    }
     bool is_refused = plan->lack != NULL && !text_equal(plan->lack, PLAN_NO_META_LEADER);
     if (is_refused || plan_is_past_origins(plan) || !is_silent(model->regions[region].verdict)) {
         return;

@@ -19,6 +19,7 @@
 #include "core/plan/moves/plan_relocate.h"
 #include "core/plan/moves/plan_unfinished.h"
 #include "core/plan/moves/plan_unpaired.h"
+#include "core/plan/promotion/plan_evacuate.h"
 #include "core/plan/promotion/plan_unseen.h"
 #include "core/plan/regions/plan_versions.h"
 #include "core/util/store.h"
@@ -320,6 +321,7 @@ static void add_stream(struct plan_ctx *ctx, uint32_t origin, uint32_t copy)
     stream->again = other->msgs > row->msgs ? other->msgs - row->msgs : 0;
     const struct mirror_scope scope = mirror_scope_of(raws.copy, raws.own);
     stream->is_partial = scope.skips || scope.renames;
+    plan_take_drain(ctx, stream);
     stream->config_age_ns = stream->unseen.is_from_file ? -1 : raws.age_ns;
     stream->is_unread = (verb_has(plan->verb, VERB_DEMOTES) ||
                          (verb_has(plan->verb, VERB_PROMOTES) && !stream->is_promoted)) &&
@@ -621,11 +623,11 @@ static const char *explain_empty(struct plan_ctx *ctx, const char *foreign)
     }
     if (ctx->request->excepted_count > 0) {
         return has_moved_streams(ctx) ? NULL
-               : plan->verb == VERB_FAILOVER
+               : verb_has(plan->verb, VERB_FAILS_OVER)
                    ? "without the excepted streams, none is left to fail over"
                    : "without the excepted streams, none is left to move";
     }
-    if (plan->verb == VERB_FAILOVER && ctx->model->regions[ctx->from].displaced > 0) {
+    if (verb_has(plan->verb, VERB_FAILS_OVER) && ctx->model->regions[ctx->from].displaced > 0) {
         return JOIN(plan, "no stream of ", plan->from, " is left to fail over to ", plan->to,
                     "; the verb flip moves only DNS");
     }

@@ -79,7 +79,4 @@ void step_add_bool(struct plan *plan, struct plan_step *step, const char *name, 
 /* Add `true`, or nothing: the step tests whether it has the value. */
 void step_add_flag(struct plan *plan, struct plan_step *step, const char *name, bool is_set);
 
-/* If the step has this value, change it in its place, or with NULL remove it. */
-void step_replace_value(struct plan_step *step, const char *name, const char *json);
-
 #endif

@@ -100,9 +100,9 @@ def wait_until_all_work(all_apps, when):
     check(f"all clients work {when}", not down, {(tag, client): all_apps[tag].results(client)[-2:] for tag, client in down})
 
 
-def finish(site, all_apps, verb, began):
+def finish(site, all_apps, verb, began, retry_on):
     """Runs the verb, and prints how the clients recover."""
-    site.finish(verb, retry_on=AFTER_LOSS if verb == "failover" else AFTER_RESTART)
+    site.finish(verb, retry_on=retry_on)
     done = time.time()
     wait_until_all_work(all_apps, f"after the {verb}")
     print(f"    DONE came after {done - began:.0f} s. Seconds from DONE until each client worked (and of its longest pause):")
@@ -147,11 +147,11 @@ def main(farshore, outage_s=0):
         site.lose("east")
         dead = time.time()
         time.sleep(float(outage_s))
-        finish(site, all_apps, "failover", lost)
+        finish(site, all_apps, "failover", lost, AFTER_LOSS)
         start_after_gates(site, site.regions["east"])
         site.wait_for_meta_leader()
         retry("east's verdict", lambda: all(region["verdict"] == "OK" for region in site.json("status")["regions"]))
-        finish(site, all_apps, "failback", time.time())
+        finish(site, all_apps, "failback", time.time(), AFTER_RESTART)
         audit(all_apps, dead)
 
 

@@ -17,6 +17,7 @@
     VERB(VERB_PROMOTE, promote)                                                                    \
     VERB(VERB_CONSUMERS, consumers)                                                                \
     VERB(VERB_FAILOVER, failover)                                                                  \
+    VERB(VERB_EVACUATE, evacuate)                                                                  \
     VERB(VERB_SWITCHOVER, switchover)                                                              \
     VERB(VERB_RECONCILE, reconcile)                                                                \
     VERB(VERB_DEMOTE, demote)                                                                      \
@@ -131,6 +132,8 @@
     STEP_KIND(DO_ADMIT, admit, "ADMIT")                                                            \
     STEP_KIND(DO_REVERT, revert, "REVERT")                                                         \
     STEP_KIND(DO_AWAIT_MIRRORS, await_mirrors, "AWAIT_MIRRORS")                                    \
+    STEP_KIND(DO_QUIESCE, quiesce, "QUIESCE")                                                      \
+    STEP_KIND(DO_END_PULLS, end_pulls, "END_PULLS")                                                \
     STEP_KIND(DO_APPLY_HOLES, apply_holes, "APPLY_HOLES")                                          \
     STEP_KIND(DO_NEWEST, newest, "MOVE_NEWEST")                                                    \
     STEP_KIND(DO_RELIEVE, relieve, "RELIEVE")
@@ -172,7 +175,7 @@ enum run_trait {
     RUN_RECONCILES = 1 << 9,
     RUN_ONLY_FENCES = 1 << 10,
     RUN_ONLY_RECLAIMS = 1 << 11,
-    RUN_FULL_FAILOVER = 1 << 12, /* the verb `failover` itself */
+    RUN_FULL_FAILOVER = 1 << 12, /* the verbs `failover` and `evacuate` */
     RUN_ONLY_REPAIRS = 1 << 13,
 };
 

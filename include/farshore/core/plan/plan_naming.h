@@ -69,6 +69,7 @@ struct plan_naming {
     /* The origin responds, so the run copies them before its delete. The bounds above then apply
      * only if its region dies again. Not set if the mirror has skipped messages. */
     bool is_reconciled;
+    bool is_drained;    /* an evacuation waits until the mirror has all of the origin's messages */
     bool has_skipped;   /* the mirror lacks messages before its last one */
     const char *copies; /* the origin's other copies, as JSON for the move record; NULL if none */
     const char *ahead;  /* how one of them is harmed although the run repairs them, or NULL */

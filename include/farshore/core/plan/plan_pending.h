@@ -9,6 +9,7 @@
 /* Only the first four are pending while the old region is alive. */
 struct plan_pending {
     bool needs_probes; /* a flip to the standby does not know yet whether clients can write there */
+    bool needs_watchers;    /* an evacuation lacks the first replies of the watchers */
     bool needs_streams;     /* the servers of the new region have not reported their streams yet */
     const char *unreported; /* a region whose reports are incomplete, and still expected; or NULL */
     const char *slow_server; /* a surviving server that has only just fallen silent; or NULL */

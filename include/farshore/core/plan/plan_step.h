@@ -17,6 +17,9 @@
  *   VERIFY     the write probe's error 10071 names `expect`
  *   DRAIN      each replica of `stream` shows the fence in its own config; then two reads, 500 ms
  *              apart, give the same last_seq and count for `stream` and `expect`
+ *   QUIESCE    each replica of `stream` that is alive shows the fence, and the silent ones are no
+ *              quorum or are dead. With PLAN_CATCH_UP, `expect` also has all its messages
+ *   END_PULLS  the consumers of `stream` refuse pull requests; with PLAN_AWAITS_PULLS, none is waiting
  *   COPY       `expect` has every message of `stream` (docs/guide/reconcile.md "Reconcile")
  *   REMOVE     STREAM.INFO: `stream` is gone or is now a mirror. Sent only while `stream` holds
  *              exactly what DRAIN or COPY found, and `expect` has all its durable consumers.
@@ -153,6 +156,12 @@ static inline bool plan_has_home(const char *config)
 #define PLAN_PROVISIONAL "farshore.provisional"
 #define PLAN_START "start" /* ADOPT: the clues to where a consumer with an ack floor of 0 started */
 
+/* An evacuation. */
+#define PLAN_ORIGIN "sick_origin" /* its region, servers and replicas, and how it is deleted */
+#define PLAN_AWAITS_PULLS "awaits_pulls" /* END_PULLS: wait, and then read the ack floors */
+#define PLAN_RECORDED "recorded"         /* END_PULLS: the consumers of the move record, by name */
+#define PLAN_HAS_SOLE "has_sole"         /* END_PULLS: one of them has only one replica */
+
 /* The bridge (core/plan/pull_bridge.h). */
 #define PLAN_BRIDGED "consumers"   /* the rows of the move record's consumers that are bridged */
 #define PLAN_HAS_TTLS "has_ttls"   /* UNBRIDGE: the stream allows message TTLs */
@@ -219,6 +228,9 @@ struct plan_step {
     const char *link_to; /* the region that receives it; NULL if the step sends nothing */
     int64_t link_bytes;  /* of all replicas together; -1 if unknown */
 };
+
+/* If the step has this value, change it in its place, or with NULL remove it. */
+void step_replace_value(struct plan_step *step, const char *name, const char *json);
 
 /* The key of the step's account, or else its name. NULL for the system account. */
 const char *plan_step_key(const struct plan_step *step);

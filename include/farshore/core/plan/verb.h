@@ -51,7 +51,10 @@ enum verb_trait {
     VERB_ONLY_FLAGS = 1 << 23,     /* it only flags servers offline; its phrase counts those */
     VERB_ONLY_CLEARS = 1 << 24,    /* it only deletes set-aside folders; its phrase counts those */
     VERB_RESCUES_QUORUM = 1 << 25, /* it may begin with a rescue; takes --remove-server */
-    VERB_NAMES_SERVER = 1 << 30,   /* its operand is one server, which its phrase names */
+
+    VERB_FAILS_OVER = 1 << 28,   /* it has all steps of a failover; takes --except */
+    VERB_EVACUATES = 1 << 29,    /* `from` may respond: only its silent replicas must be dead */
+    VERB_NAMES_SERVER = 1 << 30, /* its operand is one server, which its phrase names */
 };
 
 /* The verbs that can leave a stream's move unfinished, finish one, or be misled by one (move.h). */
@@ -99,7 +102,7 @@ enum plan_verb verb_with_form(size_t index);
 
 static inline bool verb_takes_except(enum plan_verb verb)
 {
-    return verb == VERB_FAILOVER || verb_has(verb, VERB_MOVES_LIVE | VERB_DEMOTES);
+    return verb_has(verb, VERB_FAILS_OVER | VERB_MOVES_LIVE | VERB_DEMOTES);
 }
 
 #endif

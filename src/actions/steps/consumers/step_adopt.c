@@ -19,6 +19,7 @@
 #include <inttypes.h>
 #include <stdio.h>
 
+#include "actions/steps/evacuation/step_end_pulls.h"
 #include "actions/steps/promotion/step_snapshot.h"
 #include "actions/steps/step_each.h"
 #include "actions/streams/consumer_skip.h"
@@ -712,6 +713,7 @@ enum fs_status adopt_find_floor(struct adoption *adoption, bool is_of_mirror)
         note_reader(adoption);
         status = consumer_start_find(ctx->api, &start, &adoption->floor, adoption->err);
     }
+    adoption->floor = step_final_floor(ctx, adoption->name, adoption->floor);
     enum step_check checked = is_of_mirror || status != ST_OK
                                   ? STEP_CHECK_NO
                                   : find_listed(adoption, adoption->interim, &info);
@@ -924,11 +926,31 @@ static enum fs_status adopt_listed(struct step_ctx *ctx, struct json_span row, v
     return status;
 }
 
+/* The plan has not checked that such a consumer fits the new stream, so a refusal is only counted. */
+static enum fs_status adopt_unplanned(struct step_ctx *ctx, struct json_span row, void *refused,
+                                      struct err *err)
+{
+    char name[STREAM_NAME_BYTES] = "";
+    struct api_reply reply = {0};
+    struct adoption adoption = {
+        .ctx = ctx, .name = name, .config = json_get(row, "config"), .reply = &reply, .err = err};
+    (void)json_get_text(row, "name", name, sizeof(name));
+    (void)step_planned_text(ctx, PLAN_INTERIM, adoption.interim, sizeof(adoption.interim));
+    enum fs_status status = adopt(&adoption);
+    api_reply_end(&reply);
+    if (status == ST_REFUSED) {
+        atomic_fetch_add((atomic_size_t *)refused, 1);
+        err_reset(err);
+        return ST_OK;
+    }
+    return status;
+}
+
 static enum fs_status adopt_rest(struct step_ctx *ctx, const char *interim, struct api_reply *reply,
                                  struct err *err)
 {
     struct consumer_lists lists = CONSUMER_LISTS_UNREAD;
-    atomic_size_t count = 0;
+    atomic_size_t count = 0, refused = 0;
     const struct consumer_list *list = consumer_lists_of(&lists, ctx, interim);
     const struct step_rows rows = {
         .rows = json_span_buf(&list->text), .work = adopt_listed, .context = &count};
@@ -941,9 +963,16 @@ static enum fs_status adopt_rest(struct step_ctx *ctx, const char *interim, stru
     } else {
         status = step_each_row(ctx, &rows, err);
     }
-    (void)snprintf(reply->text, sizeof(reply->text), "%.200s has every consumer of %.200s (%zu)",
-                   ctx->step->stream, interim, (size_t)count);
     ctx->lists = NULL;
+    if (status == ST_OK) {
+        status = step_each_row(
+            ctx,
+            &(struct step_rows){step_unplanned_consumers(ctx), adopt_unplanned, &refused, false},
+            err);
+    }
+    (void)snprintf(reply->text, sizeof(reply->text), "%s%.200s has every consumer of %.200s (%zu)",
+                   refused > 0 ? "WARN: the servers refuse a consumer that the plan lacked; " : "",
+                   ctx->step->stream, interim, (size_t)count);
     consumer_lists_end(&lists);
     return status;
 }

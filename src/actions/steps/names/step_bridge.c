@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "actions/steps/consumers/step_adopt.h"
+#include "actions/steps/evacuation/step_end_pulls.h"
 #include "actions/steps/step_each.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/array.h"
@@ -85,7 +86,8 @@ static enum fs_status create_interim(struct bridge_task *task)
     struct json_span config = json_get(task->row, "config");
     char start[NUMBER_TEXT_BYTES], inactive[NUMBER_TEXT_BYTES];
     struct strbuf body;
-    number_print_u64(start, json_u64(task->row, "ack_seq") + 1);
+    number_print_u64(start,
+                     step_final_floor(&task->ctx, task->name, json_u64(task->row, "ack_seq")) + 1);
     /* Without a threshold, a consumer that is not durable would expire after 5 s. */
     bool is_durable = json_has(config, "durable_name");
     number_print_u64(inactive, is_durable ? 0 : json_u64(config, "inactive_threshold"));

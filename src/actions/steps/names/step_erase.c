@@ -7,6 +7,7 @@
  * See:   core/plan/plan_step.h; docs/guide/fail-over.md "Keeping stream names"
  */
 #include "actions/reconcile/copying.h"
+#include "actions/steps/evacuation/origin_replicas.h"
 #include "actions/steps/step_state.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
@@ -200,8 +201,7 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
     char tail[NATS_SUBJECT_BYTES / 2];
     /* The origin goes only after each of its messages is in the promoted stream, or saved as a
      * conflict. A run that dies in between compares both streams again, and copies the rest. */
-    enum fs_status status = check_replicas(ctx, err);
-    status = status == ST_OK ? step_copy_all(ctx, err) : status;
+    enum fs_status status = step_copy_all(ctx, err);
     status = status == ST_OK ? step_save_conflicts(ctx, err) : status;
     status = status == ST_OK ? keep_reconciled(ctx, err) : status;
     if (status == ST_OK) {
@@ -216,6 +216,31 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
         }
     }
     return status;
+}
+
+/*
+ * An evacuation's region responds all along. Its origin is reconciled if that copies only what followed
+ * the drain, or if nothing else would save its messages. Otherwise the watchers keep its files.
+ * *responds is cleared if the whole region has fallen silent.
+ */
+static enum fs_status save_sick_origin(struct step_ctx *ctx, bool *responds,
+                                       struct api_reply *reply, struct err *err)
+{
+    struct origin_replicas replicas;
+    enum step_check checked = origin_query_replicas(ctx, &replicas);
+    checked = checked == STEP_CHECK_YES ? origin_check_fenced(ctx, &replicas) : checked;
+    *responds = checked != STEP_CHECK_YES || replicas.responding.count > 0;
+    if (checked != STEP_CHECK_YES || !*responds) {
+        return step_require(ctx, checked, err);
+    }
+    bool needs_watchers = origin_is_planned(ctx, "needs_watchers");
+    if (replicas.has_leader && (origin_is_planned(ctx, "is_drained") || !needs_watchers)) {
+        return reconcile(ctx, reply, err);
+    }
+    step_end_copying(ctx);
+    checked = needs_watchers ? origin_check_watchers(ctx, &replicas) : STEP_CHECK_YES;
+    return checked != STEP_CHECK_YES && replicas.has_leader ? reconcile(ctx, reply, err)
+                                                            : step_require(ctx, checked, err);
 }
 
 /* ---- ERASE ---- */
@@ -280,7 +305,7 @@ static enum step_check prepare_part(struct step_ctx *ctx, size_t part, void *con
         return step_query_listed(ctx, subject);
     }
     if (part == PART_PING) {
-        preparation->responds = is_answering(ctx);
+        preparation->responds = !step_has_planned(ctx, PLAN_ORIGIN) && is_answering(ctx);
         preparation->pinged_ns = clock_mono_ns();
     } else if (ctx->record_replaced != NULL) {
         preparation->recorded = ctx->record_replaced(ctx->executor, &preparation->unrecorded);
@@ -315,14 +340,18 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
      * region can return at any moment, so the choice below is based on a ping that has just
      * ended. */
     enum fs_status status = prepare_delete(ctx, &responds, err);
-    if (status == ST_OK && responds) {
+    if (status == ST_OK && step_has_planned(ctx, PLAN_ORIGIN)) {
+        status = save_sick_origin(ctx, &responds, reply, err);
+    } else if (status == ST_OK && responds) {
         status = ctx->step->expect != NULL
-                     ? reconcile(ctx, reply, err)
+                     ? check_replicas(ctx, err)
                      : err_set(err, ST_REFUSED,
                                "the region of %.200s responds again, so the stream keeps its "
                                "messages: give up this run, and run `farshore plan unfence`",
                                ctx->step->stream);
-    } else if (status == ST_OK) {
+        status = status == ST_OK ? reconcile(ctx, reply, err) : status;
+    }
+    if (status == ST_OK && !responds) {
         /* A partitioned region is silent too, so the guards must confirm its death. Unreplicated
          * messages then survive only in the held tail mirror, or in the folder that a gate sets
          * aside, which is why the gates' record was stored above. */

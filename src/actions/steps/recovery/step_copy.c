@@ -188,13 +188,20 @@ static enum fs_status begin_copying(struct step_ctx *ctx, struct err *err)
 {
     if (state_of(ctx)->copying == NULL) {
         bool is_resumed = ctx->options != NULL && ctx->options->logged != NULL;
-        state_of(ctx)->copying = copying_for_step(
-            step_to_read(ctx), &(struct copying_options){.api = ctx->api,
-                                                         .is_resumed = is_resumed,
-                                                         .will_send = true,
-                                                         .is_stopping = ctx->is_stopping,
-                                                         .on_status = ctx->on_status,
-                                                         .context = ctx->listener});
+        struct plan_step step = *step_to_read(ctx);
+        char drained[NUMBER_TEXT_BYTES];
+        if (step.kind == DO_ERASE && step_value(ctx, STEP_DRAINED) != NULL) { /* by QUIESCE */
+            number_print_u64(drained, json_u64(json_span_text(step_value(ctx, STEP_DRAINED)),
+                                               PLAN_SUCCESSOR_SEQ));
+            step_replace_value(&step, PLAN_SUCCESSOR_SEQ, drained);
+        }
+        state_of(ctx)->copying =
+            copying_for_step(&step, &(struct copying_options){.api = ctx->api,
+                                                              .is_resumed = is_resumed,
+                                                              .will_send = true,
+                                                              .is_stopping = ctx->is_stopping,
+                                                              .on_status = ctx->on_status,
+                                                              .context = ctx->listener});
     }
     return state_of(ctx)->copying != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
 }

@@ -192,6 +192,11 @@ enum fs_status surplus_read(struct step_ctx *ctx, uint64_t after_seq, int64_t af
     out->last_seq = highest > out->last_seq ? highest : out->last_seq;
     uint64_t gap_seq = json_u64(copies, PLAN_GAP_SEQ);
     out->last_seq = gap_seq > out->last_seq ? gap_seq : out->last_seq;
+    /* The mirror lacks a drained origin's last sequences if their messages were removed. */
+    uint64_t drained =
+        json_u64(json_span_text(step_value_of(ctx, ctx->step->expect, STEP_DRAINED)), "last_seq");
+    out->last_seq =
+        drained > out->last_seq && !step_has_planned(ctx, PLAN_INTERIM) ? drained : out->last_seq;
     out->is_unbounded = has_unread && highest == 0;
     if (out->count > 0) {
         qsort(out->messages, out->count, sizeof(*out->messages), compare);

@@ -9,6 +9,7 @@
 
 #include "core/guards/sourcing/guard_sourcing.h"
 #include "core/plan/limits/plan_space.h"
+#include "core/plan/promotion/plan_evacuate.h"
 #include "core/plan/sourcing/plan_carry.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
@@ -21,6 +22,7 @@
 static bool needs_tail_check(const struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     return plan_has_steps(stream, STEPS_ERASE) && stream->naming.emptied == EMPTY_NOT_CHOSEN &&
+           (!stream->naming.is_drained || stream->naming.has_skipped) &&
            guard_is_about(ctx, stream);
 }
 
@@ -58,13 +60,18 @@ static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *
                                         [PLAN_TAIL_SMALL] = "tail-small"};
     const struct plan_naming *naming = &stream->naming;
     struct ready_number count;
+    const char *unwatched = plan_leaves_living(ctx->plan, ctx->model, ctx->from)
+                                ? plan_find_unwatched(ctx->model, ctx->from)
+                                : NULL;
     FIND_BY_STREAM(
         ctx, kinds[naming->tail], stream, GUARD_WARN, stream->origin, reasons[naming->tail],
         naming->unrecoverable >= 0 ? "up to " : "an unknown number of",
         naming->unrecoverable >= 0 ? ready_print(&count, naming->unrecoverable) : "",
         naming->unrecoverable == 1 ? " acknowledged message " : " acknowledged messages ",
         naming->tail == PLAN_TAIL_MISSING ? "will be" : "may be", " permanently deleted",
-        ctx->plan->has_gates ? "; a gate cannot save a stream in memory" : "");
+        !ctx->plan->has_gates ? ""
+        : unwatched != NULL   ? GUARD_JOIN(ctx, "; ", unwatched, " has no working watcher")
+                              : "; a gate cannot save a stream in memory");
     guard_day(ctx)->outlook =
         naming->tail == PLAN_TAIL_UNKNOWN ? OUTLOOK_UNOBSERVED : OUTLOOK_HOLDS;
     guard_set_risk(ctx, RISK_UNRECOVERABLE, naming->unrecoverable);
@@ -100,9 +107,10 @@ static void check_tails(struct guard_ctx *ctx)
              " is back: each origin is reconciled before it is deleted");
         return;
     }
-    bool is_gated = false;
-    for (uint32_t i = 0; i < plan->stream_count && !is_gated; i++) {
-        is_gated = plan->streams[i].naming.tail == PLAN_TAIL_GATE;
+    bool is_gated = false, are_drained = true;
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        is_gated = is_gated || plan->streams[i].naming.tail == PLAN_TAIL_GATE;
+        are_drained = are_drained && plan->streams[i].naming.is_drained;
     }
     const struct plan_range range = guard_range(ctx);
     for (uint32_t i = range.begin; i < range.end; i++) {
@@ -116,7 +124,9 @@ static void check_tails(struct guard_ctx *ctx)
     if (guard_has_found(ctx)) {
         return;
     }
-    if (is_gated) {
+    if (are_drained) {
+        FIND(ctx, GUARD_GO, 0, "each origin is drained before it is deleted");
+    } else if (is_gated) {
         FIND(ctx, GUARD_GO, 0, "the gates of ", plan->from,
              " set the origins' files aside for `reconcile`; a frozen or cut-off server passes no "
              "gate, and needs its watcher for that");

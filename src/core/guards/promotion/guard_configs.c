@@ -186,9 +186,10 @@ static void find_stay(struct guard_ctx *ctx, const struct plan_stay *stay)
     bool is_cut_off = moves && !strategy_shares_names(plan->strategy, plan->from, plan->to);
     FIND_REASON(ctx, "stays", stay->account, stay->stream,
                 stay->is_stranded ? GUARD_WARN : GUARD_GO, 0, stay->stream, " stays in ", here,
-                is_cut_off                   ? ", and the clients that move will lose it"
-                : moves || stay->is_excepted ? ""
-                                             : " without a mirror",
+                is_cut_off ? ", and the clients that move will lose it"
+                : moves || stay->is_excepted || verb_has(plan->verb, VERB_EVACUATES)
+                    ? ""
+                    : " without a mirror",
                 ": ", stay->why);
     if (stay->is_stranded) {
         SET_SHELL_REMEDY(

@@ -38,7 +38,7 @@ const char *custom_step_name(const struct plan_step *step)
 
 static bool has_moved(const struct plan *plan)
 {
-    for (uint32_t i = 0; plan->verb == VERB_FAILOVER && i < plan->stream_count; i++) {
+    for (uint32_t i = 0; verb_has(plan->verb, VERB_FAILS_OVER) && i < plan->stream_count; i++) {
         if (plan->streams[i].is_promoted) {
             return true;
         }

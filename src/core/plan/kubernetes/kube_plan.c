@@ -277,7 +277,7 @@ static const char *quote_operands(struct plan *plan, const struct plan_request *
 static void suggest_verbs(struct plan *plan)
 {
     const char *target = plan->kube->target.region;
-    if (plan->verb == VERB_FAILOVER && plan->lack != NULL && plan->stream_count == 0 &&
+    if (verb_has(plan->verb, VERB_FAILS_OVER) && plan->lack != NULL && plan->stream_count == 0 &&
         plan->kube->is_unfinished) {
         plan->lack = JOIN(plan, plan->lack, "; if the streams have already moved, make Kubernetes ",
                           "ready with `farshore plan scale --to ", target,

@@ -11,6 +11,7 @@
 #include "core/health/stream_quorum.h"
 #include "core/plan/logins/plan_accounts.h"
 #include "core/plan/plan_select.h"
+#include "core/plan/promotion/plan_evacuate.h"
 #include "core/util/store.h"
 #include "farshore/base/array.h"
 #include "farshore/core/formats/listed.h"
@@ -49,7 +50,7 @@ static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stre
     if (stream == NULL || fate->action != FATE_PROMOTE) {
         return;
     }
-    if (plan_promotes_orphan(stream)) {
+    if (plan_promotes_orphan(stream) || stream->naming.is_drained) {
         fate->loss = stream->loss;
     }
     const char *config = plan_raws_of(ctx, stream).now;
@@ -241,7 +242,7 @@ static void take_fates(struct plan_ctx *ctx)
         }
         const struct fate_options options = plan_fate_options(ctx, row->stream);
         struct stream_fate fate;
-        if (!stream_fate(model, i, &options, &fate)) {
+        if (!stream_fate(model, i, &options, &fate) || plan_take_stay(ctx, row, &fate)) {
             continue;
         }
         apply_plan_config(ctx, stream, &fate);

@@ -214,6 +214,17 @@ bool plan_can_lead_meta(const struct model *model, uint32_t region, uint32_t exc
 /* Repeat META.LEADER.STEPDOWN until the leader is in the target region. */
 DEFINE_STEP_KIND(leader, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
 
+void plan_add_leader_move(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_step *step =
+        STEP_IN(ctx, plan->to, DO_LEADER, "leader", "move the meta leader to ", plan->to);
+    step->subject = JS_META_STEPDOWN;
+    step->body = PLAN_JSON(plan, JSON_RAW("placement", plan_placement(plan, plan->to)));
+    step->expect = plan->to;
+    step->undo = "move the meta leader to another region with `leader`";
+}
+
 static void add_leader(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
@@ -233,12 +244,7 @@ static void add_leader(struct plan_ctx *ctx)
                           " responds, so none can become the meta leader");
         return;
     }
-    struct plan_step *step =
-        STEP_IN(ctx, plan->to, DO_LEADER, "leader", "move the meta leader to ", plan->to);
-    step->subject = JS_META_STEPDOWN;
-    step->body = PLAN_JSON(plan, JSON_RAW("placement", plan_placement(plan, plan->to)));
-    step->expect = plan->to;
-    step->undo = "move the meta leader to another region with `leader`";
+    plan_add_leader_move(ctx);
 }
 
 const struct verb verb_nudge = {

@@ -12,4 +12,9 @@ const char *plan_obstacle_of_nudge(const struct model *model, const struct mirro
 /* Has the region a server, other than `except`, that can become the meta leader? */
 bool plan_can_lead_meta(const struct model *model, uint32_t region, uint32_t except);
 
+struct plan_ctx;
+
+/* Add the step that moves the meta leader to the region `to`. */
+void plan_add_leader_move(struct plan_ctx *ctx);
+
 #endif

@@ -204,7 +204,7 @@ static bool continues_failover(const struct plan_ctx *ctx, const struct plan_mov
         return move->head.kind == MOVE_RECLAIM && !text_equal(move->stream.region, move->head.from);
     }
     if (state == LIFE_DOWN || state == LIFE_FENCED) { /* the model is newer */
-        return needs_record && plan->verb == VERB_FAILOVER &&
+        return needs_record && verb_has(plan->verb, VERB_FAILS_OVER) &&
                (move->head.kind == MOVE_EMPTY || !knows_origin(ctx, move));
     }
     return needs_record || state == LIFE_IN_SNAPSHOT;
@@ -219,7 +219,7 @@ static bool continues(const struct plan_ctx *ctx, const struct plan_move *move)
         return false;
     }
     if (is_of_failover(move)) {
-        return (verb == VERB_FAILOVER || verb == VERB_RECLAIM) &&
+        return verb_has(verb, VERB_FAILS_OVER | VERB_RECLAIMS) &&
                continues_failover(ctx, move, state);
     }
     bool is_new_swap = verb == VERB_SWITCHOVER && state == LIFE_COPYING;

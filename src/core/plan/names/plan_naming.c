@@ -12,6 +12,7 @@
 #include "core/health/mirrors/origin_break.h"
 #include "core/health/stream_quorum.h"
 #include "core/plan/mirrors/ack_limit.h"
+#include "core/plan/promotion/plan_evacuate.h"
 #include "core/plan/promotion/plan_unseen.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/counters.h"
@@ -253,7 +254,7 @@ const char *plan_tail_mirror(struct plan_ctx *ctx, const struct plan_stream *str
 static int64_t count_unreplicated(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                   const struct stream_row *origin)
 {
-    if (!stream->is_promoted) {
+    if (!stream->is_promoted || stream->naming.is_drained) {
         return stream->loss.is_known ? stream->loss.high : -1;
     }
     if (stream->unseen.is_unseen || origin == NULL) {
@@ -335,7 +336,10 @@ static int64_t count_skipped(const struct plan_ctx *ctx, const struct plan_strea
 bool plan_is_saved_by_gates(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct stream_row *origin = origin_of(ctx, stream);
-    return ctx->plan->has_gates && !stream->naming.is_in_memory &&
+    /* A running server passes no gate. */
+    bool is_unwatched = plan_leaves_living(ctx->plan, ctx->model, ctx->from) &&
+                        plan_find_unwatched(ctx->model, ctx->from) != NULL;
+    return ctx->plan->has_gates && !stream->naming.is_in_memory && !is_unwatched &&
            (origin == NULL || stream_stranded_by(ctx->model, origin) == ROW_NONE);
 }
 
@@ -444,7 +448,7 @@ bool plan_is_returned(const struct plan *plan, const struct model *model, uint32
         is_back = is_back && plan->streams[i].is_promoted;
         only_reclaims = only_reclaims || plan_continues(&plan->streams[i]);
     }
-    return is_back && only_reclaims;
+    return is_back && only_reclaims && !verb_has(plan->verb, VERB_EVACUATES);
 }
 
 void plan_mark_reconciled(struct plan_ctx *ctx)

@@ -25,6 +25,7 @@
 #include "core/plan/moves/plan_move_copy.h"
 #include "core/plan/moves/plan_relocate.h"
 #include "core/plan/moves/plan_unfinished.h"
+#include "core/plan/promotion/plan_evacuate.h"
 #include "core/plan/promotion/plan_schedules.h"
 #include "core/plan/sourcing/plan_carry.h"
 #include "farshore/base/array.h"
@@ -125,6 +126,7 @@ void plan_record_reclaim(struct plan_ctx *ctx, struct plan_stream *stream)
     plan_put_placement(ctx, stream, plan_raws_of(ctx, stream).own, &out);
     bool lacks_tail_mirror = !naming->has_tail_mirror && naming->tail != PLAN_TAIL_MISSING;
     json_int(&out, "bytes", naming->bytes);
+    JSON_ADD(&out, JSON_IF(naming->is_drained, JSON_BOOL("is_drained", true)));
     json_text(&out, "tail", name_of(&names_plan_tail_state, naming->tail));
     JSON_ADD(&out, JSON_IF(lacks_tail_mirror, JSON_BOOL("lacks_tail_mirror", true)));
     plan_put_tail(ctx, stream, &out);
@@ -155,6 +157,7 @@ void plan_recall_naming(struct plan_stream *stream)
         .tail = (enum plan_tail_state)state,
         .has_tail_mirror = has_tail_mirror,
         .has_skipped = has_skipped,
+        .is_drained = json_is_true(record, "is_drained") && stream->is_promoted,
         .recoverable = -1,
         .unrecoverable = -1,
         .is_in_memory = plan_recorded_origin(stream).is_in_memory,
@@ -226,6 +229,7 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
     step_add_number(plan, step, PLAN_SUCCESSOR_SEQ, plan_replicated_seq(ctx, stream));
     step_add_text(plan, step, "home", plan->from);
     step_add_text(plan, step, PLAN_TAIL, tail);
+    plan_put_origin_servers(ctx, stream, step);
 }
 
 /* ---- configs ---- */
@@ -697,10 +701,14 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
          * not, the origin stays, and the promoted stream keeps the writes under its interim
          * name. */
         add_trial(ctx, stream, &configs);
+        plan_add_pull_end(ctx, stream, true);
         plan_hold_watches(ctx, stream);
         plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_ERASE);
         plan_add_superseded(ctx, stream);
         add_erase(ctx, stream);
+        if (verb_has(plan->verb, VERB_EVACUATES)) {
+            plan_add_bridge(ctx, stream);
+        }
     }
     uint32_t first = plan->step_count;
     if (plan_has_steps(stream, STEPS_REMOVE)) {
@@ -812,6 +820,11 @@ void plan_add_reclaims(struct plan_ctx *ctx)
             /* A tail mirror sources by name. Unless it is held before the delete, it follows the
              * new stream of that name, whose messages can push out the unreplicated ones. */
             plan_add_hold(ctx, &plan->streams[i], "hold");
+        }
+    }
+    for (uint32_t i = 0; i < plan->stream_count; i++) {
+        if (takes(&plan->streams[i], STEPS_ERASE)) {
+            plan_add_pull_end(ctx, &plan->streams[i], false);
         }
     }
     add_renamings(ctx, false);

@@ -30,7 +30,7 @@ static bool has_fitting_consumers(const struct plan_ctx *ctx, const struct plan_
 
 void plan_put_watches(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_out *out)
 {
-    if (!stream_is_bucket(stream->origin) || stream->is_promoted ||
+    if (!stream_is_bucket(stream->origin) || stream->is_promoted || stream->naming.is_drained ||
         stream->recipe != RECIPE_IN_PLACE || !plan_survivors_have(ctx, 15)) {
         return;
     }

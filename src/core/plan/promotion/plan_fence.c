@@ -14,6 +14,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/origin_quorum.h"
 #include "core/plan/plan_impl.h"
 #include "core/util/versions.h"
 #include "farshore/core/health/view_moved.h"
@@ -21,6 +22,7 @@
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account_api.h"
 #include "farshore/core/views/view_rescue.h"
+#include "plan_evacuate.h"
 #include "plan_unseen.h"
 
 /* ---- rescue ---- */
@@ -54,7 +56,8 @@ static struct peers count_peers(const struct plan_ctx *ctx)
 /* Decide by peer counts, not by the meta state: a dead leader is still reported for 17 s. */
 static bool needs_rescue(const struct plan_ctx *ctx, const struct peers *peers)
 {
-    return peers->elsewhere <= peers->all / 2 && plan_survivors_have(ctx, 15);
+    return peers->elsewhere <= peers->all / 2 && plan_survivors_have(ctx, 15) &&
+           !plan_leaves_living(ctx->plan, ctx->model, ctx->from);
 }
 
 /* Send META.RESCUE in the system account, and wait for a meta leader. */
@@ -90,9 +93,11 @@ void plan_add_rescue(struct plan_ctx *ctx)
 
 /* ---- reopen ---- */
 
+/* An evacuation must not announce a running server: the withdrawal would flag it offline. */
 static bool may_hold_streams(const struct plan_ctx *ctx, const struct server_row *row)
 {
-    return row->name != NULL && row->region == ctx->from && row->has_jetstream;
+    return row->name != NULL && row->region == ctx->from && row->has_jetstream &&
+           (server_is_silent(row) || !plan_leaves_living(ctx->plan, ctx->model, ctx->from));
 }
 
 /* Find the old region's next server after *server, by name, that has a recorded STATSZ. Updates
@@ -327,7 +332,7 @@ static bool may_be_refused(const struct plan_ctx *ctx)
 /* Start the fence watchdog, `farshore keep`. */
 DEFINE_STEP_KIND(keep, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
 
-static void add_watchdog(struct plan_ctx *ctx)
+void plan_add_watchdog(struct plan_ctx *ctx)
 {
     struct plan *plan = ctx->plan;
     struct plan_step *step =
@@ -355,6 +360,9 @@ static bool may_need_announcements(const struct plan_ctx *ctx)
         is_any = is_any || plan_needs_fence(plan, stream);
         has_tails = has_tails || (plan_takes_over(stream) && !plan_is_past_origin(stream) &&
                                   stream->naming.has_tail_mirror);
+    }
+    if (plan_leaves_living(plan, ctx->model, ctx->from)) {
+        return (is_any || has_tails) && may_be_refused(ctx) && plan_has_cut_off(plan, ctx->model);
     }
     return model_has_system_account(ctx->model) && may_be_refused(ctx) &&
            (is_any || (has_tails && !plan_from_responds(ctx)));
@@ -385,7 +393,7 @@ void plan_add_fences(struct plan_ctx *ctx, bool may_reopen, struct plan_wave wav
     }
     /* The watchdog picks up later fences from the journal. Its checks need the system account. */
     if (has_fenced && model_has_system_account(ctx->model)) {
-        add_watchdog(ctx);
+        plan_add_watchdog(ctx);
     }
 }
 

@@ -28,6 +28,7 @@
 #include "farshore/core/formats/mirror_faults.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/plan/plan_pending.h"
+#include "plan_evacuate.h"
 #include "plan_schedules.h"
 
 #define WINDOW_NS (120 * NS_PER_S) /* nats-server's default duplicate_window */
@@ -355,7 +356,9 @@ static void add_consumers(struct plan_ctx *ctx, struct plan_wave wave)
             plan_add_consumers_of(ctx, stream);
         } else if (plan_takes_over(stream) && !plan_is_past_origin(stream)) {
             plan_add_holes(ctx, stream, HOLES_BEFORE_BRIDGE);
-            plan_add_bridge(ctx, stream);
+            if (!verb_has(plan->verb, VERB_EVACUATES)) { /* its origin answers until the delete */
+                plan_add_bridge(ctx, stream);
+            }
         }
     }
 }
@@ -490,13 +493,36 @@ static void add_takeovers(struct plan_ctx *ctx)
     }
 }
 
+/* The origins accept writes until their fences, so no fence waits for another stream's steps. */
+static void add_evacuations(struct plan_ctx *ctx)
+{
+    struct plan *plan = ctx->plan;
+    bool has_fence = false;
+    plan_add_fences(ctx, true, (struct plan_wave){0, 0}); /* only the announcements */
+    for (struct plan_wave one = {0, 1}; one.first < plan->stream_count; one.first = one.end++) {
+        const struct plan_stream *stream = &plan->streams[one.first];
+        if (plan_needs_fence(plan, stream)) {
+            has_fence = true;
+            plan_add_fence(ctx, stream, false);
+            plan_add_quiesce(ctx, stream);
+        }
+        add_snapshots(ctx, one);
+        add_promotions(ctx, one);
+        add_consumers(ctx, one);
+    }
+    plan_add_withdrawals(ctx);
+    if (has_fence) {
+        plan_add_watchdog(ctx);
+    }
+}
+
 void plan_add_failover(struct plan_ctx *ctx)
 {
     plan_add_custom(ctx, CUSTOM_BEFORE_FENCE);
     plan_add_rescue(ctx);
     plan_add_kube_steps(ctx, STEP_BEFORE_STREAMS);
     plan_add_cancels(ctx);
-    add_takeovers(ctx);
+    (verb_has(ctx->plan->verb, VERB_EVACUATES) ? add_evacuations : add_takeovers)(ctx);
     plan_add_checks(ctx);
     plan_add_unfinished_reclaims(ctx); /* before DNS, which needs writable streams */
     plan_add_emptied(ctx);
@@ -512,7 +538,7 @@ void plan_add_failover(struct plan_ctx *ctx)
 const struct verb verb_failover = {
     .traits = VERB_NEEDS_DEATH | VERB_PROMOTES | VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS |
               VERB_CHANGES_DNS | VERB_MOVES_WORKLOADS | VERB_TAKES_STREAM_CONFIG |
-              VERB_TAKES_KEEP_NAMES | VERB_RESCUES_QUORUM,
+              VERB_TAKES_KEEP_NAMES | VERB_RESCUES_QUORUM | VERB_FAILS_OVER,
     .select = plan_take_streams,
     .add_steps = plan_add_failover,
     .help = "move the streams and DNS from a dead region to the standby",

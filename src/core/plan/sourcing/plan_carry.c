@@ -23,7 +23,8 @@ struct json_item plan_carry_member(struct plan_ctx *ctx, const struct plan_strea
 {
     const struct readers_view readers =
         view_readers(ctx->model, ctx->plan->from, stream->account, stream->origin);
-    bool is_possible = stream->naming.gap.sequences > 0 && stream->recipe == RECIPE_IN_PLACE;
+    bool is_possible = (stream->naming.gap.sequences > 0 || stream->naming.is_drained) &&
+                       stream->recipe == RECIPE_IN_PLACE;
     return JSON_IF(
         is_possible,
         JSON_RAW(CARRIES,
@@ -126,6 +127,7 @@ static bool needs_newest(const struct plan_stream *stream)
 {
     struct json_span facts = facts_of(stream);
     return facts.length > 0 && !json_is_true(facts, "ends_empty") &&
+           !json_is_true(json_span_text(stream->record), "is_drained") &&
            plan_recorded(stream, "replicated_seq") > 0;
 }
 

@@ -147,6 +147,11 @@ bool plan_choose_gap(struct plan_ctx *ctx, struct plan_stream *stream)
     const struct readers_view readers =
         view_readers(ctx->model, ctx->plan->from, stream->account, stream->origin);
     gap->has_readers = readers.ordered > 0 || readers.outside_copies > 0;
+    /* FILL passes a drained origin's last sequence, and carries its message ids. */
+    if (stream->naming.is_drained) {
+        return limit > 0 && find_gap_obstacle(ctx, stream) == NULL &&
+               !is_mirror_copied(ctx, stream);
+    }
     int64_t wanted =
         wide_later(size_for_readers(ctx, stream, gap->has_readers), size_for_all(ctx, stream));
     /* A stream that would use its origin's last sequences again passes them, if the limit allows that. */

@@ -10,9 +10,10 @@
 static void stored_names_are_unchanged(void **state)
 {
     (void)state;
-    static const char *const names[] = {
-        "fence",      "unfence",   "reopen", "rescue",   "promote", "consumers", "failover",
-        "switchover", "reconcile", "demote", "failback", "nudge",   "leader",    "flip"};
+    static const char *const names[] = {"fence",      "unfence",   "reopen",   "rescue",
+                                        "promote",    "consumers", "failover", "evacuate",
+                                        "switchover", "reconcile", "demote",   "failback",
+                                        "nudge",      "leader",    "flip"};
     for (unsigned i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
         assert_string_equal(name_of(&names_plan_verb, i), names[i]);
     }

@@ -1,0 +1,209 @@
+/*
+ * origin_replicas.c - see origin_replicas.h.
+ *
+ * Facts: a server with a slow disk takes seconds to list its streams, and can still be elected. So a
+ *        server counts as silent only if neither the meta leader nor another replica hears from it.
+ * See:   tests/integration/keep_names/evacuate.py
+ */
+#include "origin_replicas.h"
+
+#include "farshore/base/text.h"
+#include "farshore/core/formats/listed.h"
+#include "farshore/core/formats/watcher_report.h"
+#include "farshore/core/util/json_lines.h"
+#include "farshore/core/util/small_json.h"
+
+#define REPORTS_NS (10 * NS_PER_S)
+#define SILENCE_NS (250 * NS_PER_MS) /* if no server is expected to reply */
+#define WATCHERS_NS (2 * NS_PER_S)
+
+static bool has_name(const struct server_names *set, const char *name)
+{
+    size_t at = 0;
+    while (at < set->count && !text_equal(set->names[at], name)) {
+        at++;
+    }
+    return at < set->count;
+}
+
+static void add_name(struct server_names *set, const char *name)
+{
+    if (name[0] != '\0' && set->count < ORIGIN_SERVERS_MOST && !has_name(set, name)) {
+        text_copy(set->names[set->count++], JSZ_NAME_BYTES, name);
+    }
+}
+
+/* The first name of `set` that `other` lacks, or NULL. */
+static const char *find_missing(const struct server_names *set, const struct server_names *other)
+{
+    for (size_t i = 0; i < set->count; i++) {
+        if (!has_name(other, set->names[i])) {
+            return set->names[i];
+        }
+    }
+    return NULL;
+}
+
+/* Add the region's servers that this view of a Raft group shows to be alive. */
+static void add_heard(const struct step_ctx *ctx, struct json_span group,
+                      struct server_names *heard)
+{
+    struct json_span origin = step_planned(ctx, PLAN_ORIGIN);
+    char name[JSZ_NAME_BYTES];
+    if (json_get_text(group, "leader", name, sizeof(name)) &&
+        json_lists_text(origin, "servers", name)) {
+        add_name(heard, name);
+    }
+    for (struct json_list peers = json_list(group, "replicas"); json_list_object(&peers);) {
+        if (step_is_peer_alive(peers.item) &&
+            json_get_text(peers.item, "name", name, sizeof(name)) &&
+            json_lists_text(origin, "servers", name)) {
+            add_name(heard, name);
+        }
+    }
+}
+
+static void take_report(const struct step_ctx *ctx, struct json_span report,
+                        struct server_names *heard, struct origin_replicas *out)
+{
+    char server[JSZ_NAME_BYTES], region[JSZ_NAME_BYTES] = "";
+    struct json_span replica;
+    (void)json_get_text(report, "server.cluster", region, sizeof(region));
+    if (!json_is_text(step_planned(ctx, PLAN_ORIGIN), "region", region) ||
+        !json_get_text(report, "server.name", server, sizeof(server)) ||
+        !step_find_replica(report, ctx->step->stream, &replica)) {
+        return;
+    }
+    add_name(&out->responding, server);
+    if (replica.length == 0) {
+        return;
+    }
+    struct json_span config = json_get(replica, "config");
+    uint64_t last_seq = json_u64(replica, "state.last_seq");
+    add_name(&out->holding, server);
+    add_heard(ctx, json_get(replica, "cluster"), heard);
+    if (!config_is_fenced(config.text, config.length)) {
+        text_copy(out->unfenced, sizeof(out->unfenced), server);
+    }
+    if (json_is_text(replica, "cluster.leader", server)) {
+        out->has_leader = true;
+        out->leader_seq = last_seq;
+    }
+    out->last_seq = last_seq > out->last_seq ? last_seq : out->last_seq;
+}
+
+static void query_reports(struct step_ctx *ctx, struct server_names *heard,
+                          struct origin_replicas *out)
+{
+    struct api_reply reply = {0};
+    const char *body =
+        JSON_BODY(JSON_SPAN("cluster", json_get(step_planned(ctx, PLAN_ORIGIN), "region")),
+                  JSON_TEXT("account", plan_step_key(ctx->step)), JSON_BOOL("streams", true),
+                  JSON_BOOL("config", true));
+    const struct api_request request = {.region = ctx->step->region,
+                                        .is_system = true,
+                                        .is_gathered = true,
+                                        .is_shared = true,
+                                        .subject = SYS_PING_JSZ,
+                                        .body = body,
+                                        .reply_count = heard->count,
+                                        .wait_ns = heard->count > 0 ? REPORTS_NS : SILENCE_NS};
+    if (api_read(ctx->api, &request, &reply, NULL) == ST_OK) {
+        for (struct json_lines lines = json_lines(json_span_buf(&reply.body));
+             json_lines_next(&lines);) {
+            take_report(ctx, lines.item, heard, out);
+        }
+    }
+    api_reply_end(&reply);
+}
+
+/* A server that reports no replica has none, so only the other servers can have the missing ones. */
+static bool may_be_cut_off(const struct step_ctx *ctx, const struct origin_replicas *found)
+{
+    struct json_span origin = step_planned(ctx, PLAN_ORIGIN);
+    uint64_t replicas = json_u64(origin, "replicas"), servers = 0;
+    for (struct json_list names = json_list(origin, "servers"); json_list_string(&names);) {
+        servers++;
+    }
+    servers = servers > replicas ? servers : replicas;
+    uint64_t quorum = replicas / 2 + 1;
+    return found->holding.count + quorum <= replicas && found->responding.count + quorum <= servers;
+}
+
+enum step_check origin_query_replicas(struct step_ctx *ctx, struct origin_replicas *out)
+{
+    struct server_names heard = {0};
+    struct api_reply leader = {0};
+    struct json_span meta = step_query_meta(ctx, &leader);
+    *out = (struct origin_replicas){0};
+    add_heard(ctx, meta, &heard);
+    api_reply_end(&leader);
+    if (meta.length == 0) {
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "the meta leader does not respond");
+    }
+    query_reports(ctx, &heard, out);
+    const char *late = find_missing(&heard, &out->responding);
+    text_copy(out->late, sizeof(out->late), late != NULL ? late : "");
+    out->may_be_cut_off = may_be_cut_off(ctx, out);
+    return STEP_CHECK_YES;
+}
+
+enum step_check origin_check_fenced(struct step_ctx *ctx, const struct origin_replicas *replicas)
+{
+    if (replicas->unfenced[0] != '\0') {
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE,
+                           "%s has not applied the fence; if it never does, stop that server",
+                           replicas->unfenced);
+    }
+    bool has_all = replicas->holding.count >= json_u64(step_planned(ctx, PLAN_ORIGIN), "replicas");
+    if (replicas->late[0] != '\0' && !has_all) {
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE,
+                           "%s is running, and has not reported the fence; if it never does, stop "
+                           "that server",
+                           replicas->late);
+    }
+    return STEP_CHECK_YES;
+}
+
+/* ---- watchers ---- */
+
+struct watcher_poll {
+    const struct server_names *wanted;
+    struct server_names linking;
+    struct api_reply reply;
+};
+
+static bool are_linking(void *context)
+{
+    struct watcher_poll *poll = context;
+    struct watcher_report report;
+    for (struct json_lines lines = json_lines(json_span_buf(&poll->reply.body));
+         json_lines_next(&lines);) {
+        if (watcher_report_parse(lines.item, &report) && report.store_problem[0] == '\0' &&
+            report.streams > 0 && has_name(poll->wanted, report.server)) {
+            add_name(&poll->linking, report.server);
+        }
+    }
+    return poll->linking.count == poll->wanted->count;
+}
+
+enum step_check origin_check_watchers(struct step_ctx *ctx, const struct origin_replicas *replicas)
+{
+    struct watcher_poll poll = {.wanted = &replicas->holding};
+    const struct api_request request = {.region = ctx->step->region,
+                                        .is_system = true,
+                                        .subject = WATCHER_STATUS_SUBJECT,
+                                        .wait_ns = WATCHERS_NS,
+                                        .is_gathered = true,
+                                        .expects_silence = true,
+                                        .is_seen = are_linking,
+                                        .context = &poll};
+    (void)api_read(ctx->api, &request, &poll.reply, NULL);
+    bool are_all = are_linking(&poll);
+    api_reply_end(&poll.reply);
+    return are_all ? STEP_CHECK_YES
+                   : step_report(ctx, STEP_CHECK_NO_RESPONSE,
+                                 "the watcher of %.100s has not confirmed that it would keep the "
+                                 "files of %.100s: start or repair that watcher",
+                                 find_missing(poll.wanted, &poll.linking), ctx->step->stream);
+}

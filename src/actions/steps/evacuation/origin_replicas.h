@@ -1,0 +1,41 @@
+/*
+ * origin_replicas.h - what the servers of a sick region report about an origin. For steps with PLAN_ORIGIN.
+ */
+#ifndef FARSHORE_ACTIONS_ORIGIN_REPLICAS_H
+#define FARSHORE_ACTIONS_ORIGIN_REPLICAS_H
+
+#include "actions/steps/step.h"
+#include "farshore/core/formats/jsz.h"
+
+#define ORIGIN_SERVERS_MOST 32
+
+struct server_names {
+    char names[ORIGIN_SERVERS_MOST][JSZ_NAME_BYTES];
+    size_t count;
+};
+
+struct origin_replicas {
+    struct server_names responding, holding; /* the latter have a replica */
+    char unfenced[JSZ_NAME_BYTES]; /* a server whose replica lacks the fence; "" if none */
+    char late[JSZ_NAME_BYTES];     /* a server that others hear from, and that has not reported */
+    bool has_leader;
+    bool may_be_cut_off;           /* the replicas that have not reported may be a quorum */
+    uint64_t last_seq, leader_seq; /* the highest of any replica, and the leader's */
+};
+
+/* YES, or NO_RESPONSE without a meta leader. It waits for each server that this one hears from. */
+enum step_check origin_query_replicas(struct step_ctx *ctx, struct origin_replicas *out);
+
+/* YES if each replica that may be elected shows the fence; else NO_RESPONSE, and ctx->text says why. */
+enum step_check origin_check_fenced(struct step_ctx *ctx, const struct origin_replicas *replicas);
+
+/* YES if the watcher of each server that has a replica keeps links to its files. */
+enum step_check origin_check_watchers(struct step_ctx *ctx, const struct origin_replicas *replicas);
+
+/* A flag of the step's PLAN_ORIGIN. */
+static inline bool origin_is_planned(const struct step_ctx *ctx, const char *flag)
+{
+    return json_is_true(step_planned(ctx, PLAN_ORIGIN), flag);
+}
+
+#endif

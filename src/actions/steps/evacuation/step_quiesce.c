@@ -1,0 +1,102 @@
+/*
+ * step_quiesce.c - QUIESCE: wait until no quorum of a fenced origin can accept a write, and drain it.
+ *
+ * Rules: a replica that lacks the fence may be elected later, so each one that is alive must show it.
+ *        If the silent ones are a quorum, the guards must confirm their death.
+ *        A slow leader may still acknowledge a write after the drain. ERASE copies such messages.
+ * See:   origin_replicas.c; core/plan/promotion/plan_evacuate.c
+ */
+#include <inttypes.h>
+
+#include "farshore/actions/run.h"
+#include "farshore/base/clock.h"
+#include "origin_replicas.h"
+
+#define STILL_NS (500 * NS_PER_MS) /* for the writes that were accepted before the fence */
+
+struct step_quiesce {
+    int64_t since_ns; /* since when the fenced origin is known to end at last_seq; 0 never */
+    uint64_t last_seq;
+};
+
+static enum step_check check_dead(struct step_ctx *ctx)
+{
+    const struct run_hooks *hooks = &ctx->options->hooks;
+    struct err err = {0};
+    if (hooks->judge_death != NULL &&
+        hooks->judge_death(hooks->context, step_index(ctx), &err) != ST_OK) {
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
+    }
+    return STEP_CHECK_YES;
+}
+
+static enum step_check report_stall(struct step_ctx *ctx, const char *why)
+{
+    return step_report(ctx, STEP_CHECK_NO,
+                       "%.200s; WRITES TO %.100s ARE FAILING. Plan again to see and accept its "
+                       "loss, or run `farshore plan unfence`",
+                       why, ctx->step->stream);
+}
+
+static enum step_check check_drained(struct step_ctx *ctx, const struct origin_replicas *replicas,
+                                     int64_t asked_ns)
+{
+    struct step_quiesce *state = ctx->state;
+    struct stream_state mirror = {0};
+    struct err err = {0};
+    if (!replicas->has_leader) {
+        return report_stall(ctx, "the origin has no leader to drain it");
+    }
+    if (state->since_ns == 0 || state->last_seq != replicas->last_seq) {
+        *state = (struct step_quiesce){clock_mono_ns(), replicas->last_seq};
+    }
+    if (step_query_expected_state(ctx, &mirror) != STEP_CHECK_YES) {
+        return STEP_CHECK_NO_RESPONSE;
+    }
+    ctx->progress = mirror.last_seq;
+    ctx->again_ns =
+        clock_mono_ns() + STILL_NS / 2; /* each check makes a sick server list its streams */
+    if (replicas->leader_seq < replicas->last_seq ||
+        step_has_copied(ctx, ctx->step->stream, mirror.last_seq, replicas->last_seq) !=
+            STEP_CHECK_YES) {
+        step_note(ctx, "%.100s has only the messages up to %" PRIu64 " of %" PRIu64,
+                  ctx->step->expect, mirror.last_seq, replicas->last_seq);
+        return report_stall(ctx, ctx->text);
+    }
+    if (asked_ns < state->since_ns + STILL_NS) {
+        ctx->again_ns = state->since_ns + STILL_NS;
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "both streams are equal; checking again");
+    }
+    const struct stream_state origin = {.last_seq = replicas->last_seq};
+    if (step_keep_drained(ctx, &origin, mirror.last_seq, &err) != ST_OK) {
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
+    }
+    return step_report(ctx, STEP_CHECK_YES, "%.200s has all messages up to %" PRIu64,
+                       ctx->step->expect, replicas->last_seq);
+}
+
+static enum step_check check_quiet(struct step_ctx *ctx)
+{
+    struct origin_replicas replicas;
+    int64_t asked_ns = clock_mono_ns();
+    enum step_check checked = origin_query_replicas(ctx, &replicas);
+    checked = checked == STEP_CHECK_YES ? origin_check_fenced(ctx, &replicas) : checked;
+    if (checked != STEP_CHECK_YES) {
+        return checked;
+    }
+    if (step_has_planned(ctx, PLAN_CATCH_UP)) {
+        return check_drained(ctx, &replicas, asked_ns);
+    }
+    if (replicas.may_be_cut_off && check_dead(ctx) != STEP_CHECK_YES) {
+        return STEP_CHECK_NO_RESPONSE;
+    }
+    return step_report(ctx, STEP_CHECK_YES, "%zu replica%s the fence, and no other one is alive",
+                       replicas.holding.count, replicas.holding.count == 1 ? " shows" : "s show");
+}
+
+const struct step_ops step_ops_quiesce = {
+    .check = check_quiet,
+    .timeout_ns = 20 * NS_PER_S,
+    .pause_ns = 50 * NS_PER_MS,
+    .state_bytes = sizeof(struct step_quiesce),
+};

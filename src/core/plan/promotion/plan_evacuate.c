@@ -1,0 +1,215 @@
+/*
+ * plan_evacuate.c - the verb `evacuate`: a failover from a region that is sick but responds.
+ *
+ * How:   the failover's steps, with two more. QUIESCE follows each fence, and replaces the proof of
+ *        death. END_PULLS precedes each delete, because the origin's clients are still connected.
+ * Rules: an origin that works is drained, and loses nothing. A drain that stalls leaves it fenced,
+ *        by which the next plan knows to state its loss instead.
+ * See:   plan_promote.c; docs/guide/evacuate.md; tests/unit/core/plan/promotion/test_plan_evacuate.c
+ */
+#include "plan_evacuate.h"
+
+#include <string.h>
+
+#include "core/health/origin_quorum.h"
+#include "core/plan/mirrors/plan_leader.h"
+#include "core/util/store.h"
+#include "farshore/core/views/view_watchers.h"
+
+static bool evacuates(const struct plan_ctx *ctx)
+{
+    return verb_has(ctx->plan->verb, VERB_EVACUATES);
+}
+
+bool plan_leaves_living(const struct plan *plan, const struct model *model, uint32_t from)
+{
+    if (!verb_has(plan->verb, VERB_EVACUATES) || from == ROW_NONE) {
+        return false;
+    }
+    const struct region_row *row = &model->regions[from];
+    bool is_apart = row->verdict == VERDICT_PARTITION ||
+                    (row->verdict == VERDICT_UNREACHABLE && row->was_apart);
+    return judge_answers(model, from) && !is_apart;
+}
+
+static bool is_living(const struct plan_ctx *ctx)
+{
+    return plan_leaves_living(ctx->plan, ctx->model, ctx->from);
+}
+
+/* ---- streams ---- */
+
+void plan_take_drain(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
+    const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
+    if (!is_living(ctx) || origin == NULL || mirror == NULL || stream->is_partial ||
+        plan_promotes_orphan(stream) || !origin_quorum_of(ctx->model, origin).works) {
+        return;
+    }
+    bool has_stalled = origin->is_parked && mirror->last_seq < origin->last_seq;
+    stream->naming.is_drained = stream->is_promoted || !has_stalled;
+    /* A drain does not bring what the mirror has skipped. */
+    if (stream->naming.is_drained && stream->holes <= 0) {
+        stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1};
+    }
+}
+
+bool plan_may_be_cut_off(const struct model *model, const struct plan_stream *stream)
+{
+    const struct stream_row *origin = plan_origin_of(model, stream);
+    return plan_takes_over(stream) && !stream->is_promoted && !plan_promotes_orphan(stream) &&
+           (origin == NULL || origin_quorum_of(model, origin).may_be_cut_off);
+}
+
+bool plan_has_cut_off(const struct plan *plan, const struct model *model)
+{
+    uint32_t at = 0;
+    while (at < plan->stream_count && !plan_may_be_cut_off(model, &plan->streams[at])) {
+        at++;
+    }
+    return at < plan->stream_count;
+}
+
+const char *plan_find_unwatched(const struct model *model, uint32_t from)
+{
+    for (uint32_t i = 0; i < model->server_order_count; i++) {
+        const struct server_row *server = &model->servers[model->server_order[i]];
+        struct watcher_view watcher;
+        if (server->region == from && server->has_jetstream && server->state == SERVER_UP &&
+            (!view_watcher(model, i, &watcher) || watcher.state != WATCHER_UP ||
+             watcher.problem != NULL)) {
+            return server->name;
+        }
+    }
+    return NULL;
+}
+
+bool plan_take_stay(struct plan_ctx *ctx, const struct stream_row *origin,
+                    const struct stream_fate *fate)
+{
+    struct plan *plan = ctx->plan;
+    if (!is_living(ctx) || fate->mirror != NULL || fate->action == FATE_UNKNOWN ||
+        !origin_quorum_of(ctx->model, origin).works) {
+        return false;
+    }
+    struct plan_stay *stay = table_add(plan->alloc, (void **)&plan->stays, &plan->stay_count,
+                                       &plan->stay_capacity, sizeof(*plan->stays));
+    plan->has_failed = plan->has_failed || stay == NULL;
+    if (stay != NULL) {
+        *stay = (struct plan_stay){.account = plan_keep(plan, origin->account),
+                                   .stream = plan_keep(plan, origin->stream),
+                                   .why = JOIN(plan, "it has no mirror in ", plan->to),
+                                   .is_meant = true};
+    }
+    return true;
+}
+
+/* ---- steps ---- */
+
+void plan_put_origin_servers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                             struct plan_step *step)
+{
+    struct plan *plan = ctx->plan;
+    if (!evacuates(ctx)) {
+        return;
+    }
+    struct plan_array servers = plan_array(plan);
+    for (uint32_t i = 0; i < ctx->model->server_order_count; i++) {
+        const struct server_row *row = &ctx->model->servers[ctx->model->server_order[i]];
+        if (row->region == ctx->from) {
+            plan_array_add(&servers, JSON_TEXT(NULL, row->name));
+        }
+    }
+    uint64_t replicas = stream_config_of_text(plan_raws_of(ctx, stream).now).num_replicas;
+    step_add_json(plan, step, PLAN_ORIGIN,
+                  PLAN_JSON(plan, JSON_TEXT("region", plan->from),
+                            JSON_RAW("servers", plan_array_end(&servers)),
+                            JSON_UINT("replicas", replicas > 0 ? replicas : 1),
+                            JSON_BOOL("is_drained", stream->naming.is_drained),
+                            JSON_BOOL("needs_watchers", stream->naming.tail == PLAN_TAIL_GATE)));
+}
+
+/* Wait until each replica that can be elected shows the fence, and with PLAN_CATCH_UP for the mirror. */
+DEFINE_STEP_KIND(quiesce, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE, .traits = 0);
+
+void plan_add_quiesce(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    if (stream->is_promoted) {
+        return;
+    }
+    bool drains = stream->naming.is_drained && stream->state != LIFE_UNOPENED;
+    struct plan_step *step = STEP_OF(ctx, stream, DO_QUIESCE, drains ? "drain-origin" : "quiesce",
+                                     "wait until no quorum of ", stream->origin, " accepts writes",
+                                     drains ? ", and " : "", drains ? stream->mirror : "",
+                                     drains ? " has all its messages" : "");
+    step->stream = stream->origin;
+    step->expect = stream->mirror;
+    step_only_reads(step, "nothing changes");
+    step_add_flag(ctx->plan, step, PLAN_CATCH_UP, drains);
+    plan_put_origin_servers(ctx, stream, step);
+}
+
+/* CONSUMER.CREATE that makes the origin's consumers refuse pull requests. With PLAN_AWAITS_PULLS, it
+ * waits until none is left, and journals the ack floors. */
+DEFINE_STEP_KIND(end_pulls, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES | STEP_NEEDS_RECORD);
+
+void plan_add_pull_end(struct plan_ctx *ctx, const struct plan_stream *stream, bool waits)
+{
+    struct plan *plan = ctx->plan;
+    if (!evacuates(ctx) || (!waits && !stream->naming.is_drained)) {
+        return;
+    }
+    struct plan_step *step =
+        waits ? STEP_OF(ctx, stream, DO_END_PULLS, "await-pulls", "let the pull requests of ",
+                        stream->origin, " expire, and read the ack floors of its consumers")
+              : STEP_OF(ctx, stream, DO_END_PULLS, "close-pulls", "make the consumers of ",
+                        stream->origin, " refuse new pull requests");
+    step->stream = stream->origin;
+    step->undo = "restore the max_expires of the consumers";
+    struct plan_array names = plan_array(plan);
+    bool has_sole = false; /* such a consumer has a leader while its stream has none */
+    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+         json_list_object(&rows);) {
+        plan_array_add(&names, JSON_SPAN(NULL, json_get(rows.item, "name")));
+        has_sole = has_sole || json_u64(rows.item, "config.num_replicas") == 1 ||
+                   !json_has(rows.item, "config.durable_name");
+    }
+    step_add_json(plan, step, PLAN_RECORDED, plan_array_end(&names));
+    step_add_flag(plan, step, PLAN_HAS_SOLE, has_sole);
+    step_add_flag(plan, step, PLAN_AWAITS_PULLS, waits);
+    step_add_flag(plan, step, PLAN_IS_QUEUE, !text_equal(stream->retention, "limits"));
+    step_add_number(plan, step, PLAN_SUCCESSOR_SEQ, plan_replicated_seq(ctx, stream));
+    plan_put_origin_servers(ctx, stream, step);
+}
+
+/* ---- the verb ---- */
+
+static void add_evacuation(struct plan_ctx *ctx)
+{
+    if (!model_has_system_account(ctx->model)) {
+        ctx->plan->lack = "evacuate needs the system account, and no_system_account is set";
+        return;
+    }
+    /* Every step would wait for a sick meta leader. But a new one does not know for how long a server
+     * has been silent, which the hold needs. */
+    if (is_living(ctx) && !plan_has_cut_off(ctx->plan, ctx->model)) {
+        plan_add_leader_move(ctx);
+    }
+    plan_add_failover(ctx);
+}
+
+const struct verb verb_evacuate = {
+    .traits = VERB_EVACUATES | VERB_FAILS_OVER | VERB_NEEDS_DEATH | VERB_PROMOTES |
+              VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS | VERB_CHANGES_DNS |
+              VERB_MOVES_WORKLOADS | VERB_TAKES_STREAM_CONFIG | VERB_TAKES_KEEP_NAMES,
+    .select = plan_take_streams,
+    .add_steps = add_evacuation,
+    .help = "move the streams and DNS from a sick region to the standby",
+    .when_done = "the streams are UNPROTECTED until the old region is repaired; then run `farshore "
+                 "plan failback`, or `farshore plan demote` to move only their mirrors there",
+    .form_help = "form: leave a region that is sick but responds",
+    .button = "Evacuate",
+    .undo = "not possible; a failback moves the streams back later",
+};

@@ -1,0 +1,36 @@
+/*
+ * plan_evacuate.h - what an evacuation adds to the failover's plan. In other plans these functions do nothing.
+ */
+#ifndef FARSHORE_CORE_PLAN_EVACUATE_H
+#define FARSHORE_CORE_PLAN_EVACUATE_H
+
+#include "core/plan/plan_impl.h"
+
+/* True if the plan is an evacuation, and `from` responds and is not partitioned. Otherwise it is a failover's. */
+bool plan_leaves_living(const struct plan *plan, const struct model *model, uint32_t from);
+
+/* Set naming.is_drained and the loss that follows from it. */
+void plan_take_drain(struct plan_ctx *ctx, struct plan_stream *stream);
+
+/* Do the silent replicas of an origin that is yet to be promoted form a quorum? */
+bool plan_may_be_cut_off(const struct model *model, const struct plan_stream *stream);
+bool plan_has_cut_off(const struct plan *plan, const struct model *model);
+
+/* A server of `from` that responds, and whose watcher would not keep a deleted origin's files; or NULL. */
+const char *plan_find_unwatched(const struct model *model, uint32_t from);
+
+/* Note that the stream stays in `from`, if its origin works. True if it does. */
+bool plan_take_stay(struct plan_ctx *ctx, const struct stream_row *origin,
+                    const struct stream_fate *fate);
+
+/* Between the origin's fence and the promotion. */
+void plan_add_quiesce(struct plan_ctx *ctx, const struct plan_stream *stream);
+
+/* Before the origin's delete. The first call only closes its consumers, and the second waits. */
+void plan_add_pull_end(struct plan_ctx *ctx, const struct plan_stream *stream, bool waits);
+
+/* Give a step the values with which it can query the origin's replicas. */
+void plan_put_origin_servers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                             struct plan_step *step);
+
+#endif

@@ -1,0 +1,214 @@
+#!/usr/bin/env python3
+"""`evacuate` leaves a region that still responds, in two regions of three with gates and watchers.
+
+killed        A run from a working region is killed at each kind of step, and a new machine resumes it each time.
+planned_again The same with two dead servers, but a new machine makes a new plan.
+returning     Two dead servers return between a promotion and the delete.
+dying         The sick region dies in mid-run, and a failover finishes.
+stalled       A mirror that cannot catch up stops only its own stream, and the next plan states that loss.
+clients_*     Applications in nats.go, nats.py and nats.js, connected to either region, are never restarted.
+
+Usage: evacuate.py FARSHORE STOP_AT
+"""
+import json
+import sys
+import time
+
+import clients
+import parts
+from checks import ApiError, check, retry
+from deployment import ORIGINS
+from gate import local_subjects, start_after_gates
+from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART
+from on_call import DONE, KILLED, STOPPED, STREAMS, Hold, Incident
+from resumed import IN_ORDER, after_kill, check_kinds, next_stop, steps_of
+from servers import server_version
+from watcher import watch
+
+WAIVE = ["G13", "G23:JOBS*"]
+SICK = ("G75", "G21", "G22", *AFTER_KILLED_RUN)  # the hold runs, and the survivors elect a meta leader
+DEAD = ("east-n2", "east-n3")
+PAIR = {name: STREAMS[name] for name in ("ORDERS", "JOBS")}
+
+
+class Sick(Incident):
+    def __init__(self, *programs, origins=None):
+        super().__init__(*programs, origins=origins, has_tails=False, has_arbiter=False)
+        for name in self.regions["east"]:
+            watch(self, name)
+
+    def server_config(self, region, name):
+        return super().server_config(region, name).replace("server_tags: [", 'server_tags: ["farshore:gate", ')
+
+    def adapt_settings(self, settings):
+        return {**settings, "failover": {**settings["failover"], "accept_two_regions": "a test"}}
+
+    def lose_two(self):
+        self.move_meta_leader("west")
+        self.note(f"{DEAD} are killed")
+        for name in DEAD:
+            self.stop(name)
+
+    def check_one_writer(self):
+        """No server of east has the subjects of a stream that accepts writes in west."""
+        subjects = {region: {subject for name in names if name in self.running for own in local_subjects(self, name).values()
+                             for subject in own if not subject.startswith(("_", "farshore", "$KV.FARSHORE"))}
+                    for region, names in self.regions.items()}
+        check("no subject has a stream in both regions", not subjects["east"] & subjects["west"], subjects)
+
+    def check_evacuated(self):
+        for name in self.origins:
+            check(f"{name} is in west with its consumers", self.region_of(name) == "west"
+                  and retry("the consumers", lambda name=name: self.consumers_of(name) == self.consumers[name], 30))
+        self.check_one_writer()
+
+    def check_nothing_lost(self):
+        self.check_working()
+        self.audit(*self.all_apps)
+        check("no client has given up", not clients.find_ended(self.all_apps[0]), clients.find_ended(self.all_apps[0]))
+
+    def recover(self):
+        """Starts the dead servers through their gates, and does what NEXT says until the reconcile is over."""
+        start_after_gates(self, [name for name in self.regions["east"] if name not in self.running])
+        self.wait_for_meta_leader()
+        self.expect_next("reconcile")
+        self.finish("reconcile", waive=WAIVE, retry_on=AFTER_RESTART)
+        self.check_one_writer()
+
+    def expect_next(self, *texts):
+        def has_them():
+            found = machine.status()["next"]
+            if not all(text in json.dumps(found) for text in texts):
+                raise ApiError(found)
+            return True
+        machine = self.machine()
+        retry(f"NEXT with {texts}", has_them, 60)
+
+
+def killed(*programs):
+    with Sick(*programs, origins=PAIR) as site:
+        site.start_load()
+        plan, seen = site.plan("evacuate"), set()
+        check("the plan states no loss", all(stream["loss"]["high"] == 0 for stream in plan["streams"]), plan["streams"])
+        steps = [step for step in steps_of(plan) if "JOBS" not in step]
+        first = site.machine()
+        command = first.begin("evacuate", waive=WAIVE, more=IN_ORDER, stop=site.killed_at(*next_stop(steps, seen)))
+        check("the run is killed at its first step", command.code == KILLED, command.text)
+        run = first.last_run()
+        site.expire_lock()
+        while stop := next_stop(steps, seen):
+            machine = site.machine()
+            after_kill(site, machine, machine.resume(run, *IN_ORDER, stop=site.killed_at(*stop)), stop)
+            site.check_one_writer()
+        command = site.machine().resume(run)
+        check("the last resume finishes the run", command.code == DONE, command.text)
+        check_kinds("evacuation", seen, {"fence", "drain-origin", "promote", "close-pulls", "await-pulls", "erase", "mirror", "remove"})
+        site.check_evacuated()
+        site.check_nothing_lost()
+        site.expect_next("failback", "demote")
+        site.finish("failback", waive=[*WAIVE, "G37:*"], retry_on=("G27",))
+        check("a failback needs no reconcile first", site.region_of("ORDERS") == "east")
+        site.check_nothing_lost()
+
+
+def planned_again(*programs):
+    with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
+        site.start_load()
+        site.lose_two()
+        for stop in ("fence.ORDERS", "quiesce.ORDERS", "fill.ORDERS", "promote.ORDERS", "await-pulls.ORDERS", "erase.ORDERS"):
+            machine = site.machine()
+            command = machine.begin("evacuate", waive=WAIVE, retry_on=SICK, stop=site.killed_at(stop))
+            after_kill(site, machine, command, (stop, "outcome"))
+            site.check_one_writer()
+        command = site.machine().begin("evacuate", waive=WAIVE, retry_on=SICK)
+        check("the last plan finishes the run", command.code == DONE, command.text)
+        site.check_evacuated()
+        site.expect_next(DEAD[0])
+        site.recover()
+        site.check_nothing_lost()
+
+
+def returning(*programs):
+    with Sick(*programs, origins=PAIR) as site:
+        site.start_load()
+        site.lose_two()
+        hold = Hold(site, "promote.JOBS")
+        command = site.machine().begin("evacuate", waive=WAIVE, retry_on=SICK, more=IN_ORDER, hold=hold)
+        start_after_gates(site, DEAD)
+        retry("a leader of ORDERS", lambda: site.info("ORDERS")["cluster"].get("leader"))
+        site.check_one_writer()
+        hold.release()
+        check("the run is DONE", command.wait().code == DONE, command.text)
+        site.check_evacuated()
+        site.recover()
+        site.check_nothing_lost()
+
+
+def dying(*programs):
+    with Sick(*programs, origins=PAIR) as site:
+        site.start_load()
+        hold = Hold(site, "promote.JOBS")
+        command = site.machine().begin("evacuate", waive=WAIVE, more=IN_ORDER, hold=hold)
+        site.kill("east")
+        hold.release()
+        check("the run stops without a meta quorum", command.wait().code == STOPPED, command.text)
+        site.expect_next("failover")
+        command = site.machine().begin("failover", waive=[*WAIVE, "G4", "G71"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
+        check("a failover finishes it", command.code == DONE, command.text)
+        site.check_evacuated()
+        site.recover()
+        site.check_nothing_lost()
+
+
+def stalled(*programs):
+    with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"], "LOGS": {"subjects": ["logs.>"]}}) as site:
+        site.publish("logs.a", ["first"], "east")
+        site.wait_until_mirrored()
+        site.start_load()
+        site.ask("STREAM.UPDATE.LOGS_MIRROR", {**site.info("LOGS_MIRROR")["config"], "max_msgs": 1, "discard": "new"})
+        site.publish("logs.a", ["second", "third"], "east")
+        command = site.machine().begin("evacuate", waive=[*WAIVE, "G4"])
+        check("only LOGS stops", command.code == STOPPED and "WRITES TO LOGS ARE FAILING" in command.text
+              and site.region_of("ORDERS") == "west", command.text)
+        (logs,) = site.plan("evacuate")["streams"]
+        check("the next plan states its loss", logs["stream"] == "LOGS" and logs["loss"]["high"] >= 2, logs)
+        site.finish("evacuate", waive=[*WAIVE, "G4"])
+        site.recover()
+        check("the reconcile recovers it", [json.loads(text) for text in site.payloads("LOGS")] == ["first", "second", "third"],
+              site.payloads("LOGS"))
+        site.check_nothing_lost()
+
+
+def survive(programs, loses_two):
+    libraries = clients.find_libraries()
+    with Sick(*programs, origins={name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS", "OBJ_FILES")}) as site:
+        all_apps = clients.start_all(site, libraries)
+        clients.wait_until_all_work(all_apps, "at the start")
+        site.wait_until_saved(*(client.rpartition(":")[2] for apps in all_apps.values() for client in apps.clients
+                                if ":ORDERS:" in client))
+        began = time.time()
+        if loses_two:
+            site.lose_two()
+        clients.finish(site, all_apps, "evacuate", began, SICK)
+        if loses_two:
+            site.recover()
+        clients.audit(all_apps, time.time() - 10 if loses_two else 0)
+        ended = {tag: clients.find_ended(apps) for tag, apps in all_apps.items()}
+        check("no watcher has given up", not any(ended.values()), ended)
+
+
+def clients_drained(*programs):
+    survive(programs, False)
+
+
+def clients_two_dead(*programs):
+    survive(programs, True)
+
+
+if __name__ == "__main__":
+    chosen = parts.select([killed, planned_again, returning, dying, stalled, clients_drained, clients_two_dead])
+    if server_version() < (2, 15):
+        print("two regions of three need nats-server 2.15: skipped")
+        sys.exit(77)
+    for part in chosen:
+        part(*sys.argv[1:])
