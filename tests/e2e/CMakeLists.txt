@@ -31,6 +31,7 @@ fs_e2e(replay DEFAULT release)
 fs_e2e(schema PARTS DEFAULT release:*examples* release:*man_pages*)
 fs_e2e(terminal DEFAULT asan)
 fs_e2e(wall DEFAULT release)
+fs_e2e(ways PARTS)
 fs_e2e(webhooks DEFAULT asan)
 fs_e2e(words EXTENDED asan)
 
