@@ -163,6 +163,7 @@ class Schedule:
     delay_s: float  # the run goes on for so long first, so that the fault hits it between two lines of its journal
     early_clients: bool  # across domains, the applications reach the standby while it is failed over, and not by the run's step
     partial: str = "none"  # one of PARTIAL_FAULTS, which comes before the crash
+    sick: str = "none"  # one of SICKNESSES, which sickness.py describes
     more_faults: str = "no"  # after `fault`: MOMENT:FAULT:STEP with commas. MOMENT is leaving or homing; a resume counts as a run
     starve: str = "no"  # yes lets the seed choose; or a list with commas, which starvation.py describes
     calm: bool = False  # the applications slow down while no run is under way, which saves CPU time
@@ -209,6 +210,7 @@ class Schedule:
         return self.self_fence or any(fault.kind == "arbiter" for fault in self.list_faults())
 
 
+SICKNESSES = ("two_dead", "slow_disk", "dead_api", "lossy_link")
 OUTAGES = ("both_ways", "one_way", "flapping", "frozen")
 
 
@@ -244,17 +246,25 @@ def settle(picked, given):
         picked = dataclasses.replace(picked, gates=True, watchers=picked.watchers or not picked.gates)
     if (picked.topology, picked.outage) == ("gateways", "crash"):
         picked = dataclasses.replace(picked, sourcing=random.Random(f"sourcing {picked.seed}").random() < 0.5)
+    if given.get("sick") == "two_dead":  # the last server needs its gateways, and a watcher to keep the stranded messages
+        picked = dataclasses.replace(picked, tail_s=0, dead_observer=False, gates=True, watchers=True, second="no")
     if given.get("fails_back") is False:
         picked = dataclasses.replace(picked, second="no")
     return dataclasses.replace(picked, **given)
 
 
 def pick_link(seed):
-    """The fields of a seed that is given alone. Of those with two regions, one in five has a cut link, and one a narrow link."""
+    """Of the seeds with two regions, one in five has a cut link, and one a narrow link."""
     if pick_schedule(seed).servers != TWO_REGIONS:
         return {}
     draw = random.Random(f"link {seed}").random()
     return {"outage": "both_ways"} if draw < 1 / 5 else {"distance": "narrow"} if draw < 2 / 5 else {}
+
+
+def pick_fields(seed):
+    """The fields of a seed that is given alone. A third of all seeds have a sick region: 5 in 11 of those without a link's fault."""
+    dice = random.Random(f"sickness {seed}")
+    return pick_link(seed) or ({"sick": dice.choice(SICKNESSES)} if dice.random() < 5 / 11 else {})
 
 
 def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants="yes", starve="no", day="yes",

@@ -14,6 +14,7 @@ sourcing=yes adds a stream in each region that sources others, and sourcing=no l
 Most seeds have gates and watchers; gates=no leaves only tail mirrors. second=yes or short adds a second outage, and second=no does not.
 servers=3+3 leaves out the arbiter, as two thirds of the seeds do from nats-server 2.15 on; servers=3+4 has one more in west instead.
 Without any FIELD, a fifth of the seeds with 3+3 have outage=both_ways, and another fifth distance=narrow, which also limits the link.
+A third of all such seeds have sick=two_dead, slow_disk, dead_api or lossy_link.
 outage_s=1800 keeps east away for so long after the failover. standby_restart=yes and removed_last=yes add to that outage and its end.
 operator_clock_s=7200 and observer_clock_s=-300 give those processes a clock that is fast or slow by so many seconds.
 FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
@@ -24,7 +25,7 @@ FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the l
     isolation.py       the border around east                  starvation.py  processes that get too little CPU time
     tenants.py         the streams that come and go            mid_move.py    a region dies during a planned move
     day.py             the ordinary day                        supervisor.py  the gates and watchers
-    pod_starts.py      how long pods could not start
+    pod_starts.py      how long pods could not start           sickness.py    a primary that is sick but alive
 """
 import dataclasses
 import os
@@ -36,11 +37,12 @@ import time
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("keep_names", "domains")]
 
 import parts  # noqa: E402
-from faults import EXTRA_SERVER, IN_COPY, OLD_LIMIT, OUTAGES, SIZES, TWO_REGIONS, WITH_ARBITER, Schedule, pick_link, pick_schedule  # noqa: E402
+from faults import EXTRA_SERVER, IN_COPY, OLD_LIMIT, OUTAGES, SIZES, TWO_REGIONS, WITH_ARBITER, Schedule, pick_fields, pick_schedule  # noqa: E402
 from isolation import WatchedSite  # noqa: E402
 from mid_move import Death, pick_death, play_mid_move  # noqa: E402
 from on_call import skip_old_servers  # noqa: E402
 from servers import server_version  # noqa: E402
+from sickness import SICK_REGIONS  # noqa: E402
 from sites import DistantSite, DomainSite, GatewaySite, NarrowLinkSite  # noqa: E402
 from stories import IsolationStory, Story  # noqa: E402
 from workload import pick_large_streams, pick_memory_streams, pick_streams  # noqa: E402
@@ -79,6 +81,7 @@ PARTS = {
     "removed_last": part(1, day="no", servers=TWO_REGIONS, tail_s=2, tail_mirrors=True, meta_leader="east", removed_last=True),
     "fast_operator": part(1, day="no", tail_s=2, tail_mirrors=False, operator_clock_s=7200, observer_clock_s=-300),
     "fast_observer": part(1, day="no", tail_s=2, tail_mirrors=True, operator_clock_s=-300, observer_clock_s=7200),
+    **{sick: part(1, day="no", servers=TWO_REGIONS, sick=sick, fails_back=sick == "two_dead") for sick in SICK_REGIONS},
     "mid_move-source": Death("switchover", "east", run_dies=True),
     "mid_move-destination": Death("failback", "east", run_dies=False),
 }
@@ -114,6 +117,12 @@ def pick_site(schedule):
         sys.exit("sourcing needs the topology gateways, because a stream loses its sources in another domain")
     protection = {"has_tails": schedule.tail_mirrors, "has_gates": schedule.gates, "has_watchers": schedule.watchers,
                   "sizes": SIZES[schedule.servers]}
+    if schedule.sick != "none":
+        others = (is_gateway_crash, schedule.story, schedule.distance, schedule.partial)
+        if schedule.sick not in SICK_REGIONS or others != (True, "outage", "none", "none"):
+            sys.exit(f"sick is one of {', '.join(SICK_REGIONS)}; it excludes another topology, story or outage, a distance and partial")
+        site, story = SICK_REGIONS[schedule.sick]
+        return site, protection, story
     if schedule.outage == "crash":
         if schedule.self_fence or schedule.encrypted:
             sys.exit(f"self_fence and encrypted need one of the outages {', '.join(OUTAGES)}")
@@ -169,7 +178,7 @@ def main():
     if words[1:] == ["mid_move"]:
         chosen = [pick_death(int(words[0]))]
     elif words:
-        chosen = [pick_schedule(int(words[0]), **(dict(map(parse_field, words[1:])) or pick_link(int(words[0]))))]
+        chosen = [pick_schedule(int(words[0]), **(dict(map(parse_field, words[1:])) or pick_fields(int(words[0]))))]
     else:
         chosen = [PARTS[name] for name in parts.select(PARTS)]
     for schedule in chosen:

@@ -265,7 +265,7 @@ class Responder:
         pause = Pause(self.site, "rescue") if has_rescue and self.after_rescue else None
         run = self.machine.paste(line, {**(env or {}), **(pause.env if pause else {})})
         self.runs.append(run)
-        self.has_moved |= plan.get("verb", "").startswith(("failover", "switchover", "failback"))
+        self.has_moved |= plan.get("verb", "").startswith(("failover", "evacuate", "switchover", "failback"))
         if pause and pause.catches(run, RUN_S):
             self.site.note(f"the run of {plan['verb']} waits after its rescue")
             action, self.after_rescue = self.after_rescue, None
@@ -298,13 +298,14 @@ class Responder:
         return run
 
     def expect(self, what, is_true, seconds=60):
-        """Waits for a status, and pastes nothing."""
+        """Waits for a status and returns it, and pastes nothing."""
         until = time.monotonic() + seconds
         while not is_true(status := self.machine.status()):
             if time.monotonic() > until:
                 sys.exit(f"NEXT does not give {what}: {status['summary']}: {status['next']}")
             self.site.pause(2)
         self.site.note(f"{status['summary']}; NEXT: {status['next']['text']}")
+        return status
 
     def follow(self, *goals, after=(), first=None, last=None, seconds=420):
         """Does what NEXT says until one of the goals is reached. first is a command that NEXT never names, such as a switchover's.

@@ -377,10 +377,13 @@ class GatewayRelay(Relay):
         self.muted = muted
         super().__init__(lambda: port)
 
+    def receive(self, source):
+        return source.recv(1 << 16)
+
     def forward(self, source, target):
         cluster = None
         with contextlib.suppress(OSError):
-            while data := source.recv(1 << 16):
+            while data := self.receive(source):
                 cluster = cluster or (match := re.search(rb'"gateway":"(\w+)"', data)) and match[1].decode()
                 if cluster not in self.muted:
                     target.sendall(data)
@@ -392,6 +395,8 @@ class GatewayRelay(Relay):
 class GatewaySite(SuperClusterSite):
     """East crashes with its watchers, and returns through its gates, if it has those."""
 
+    relay_class = GatewayRelay
+
     def __init__(self, *arguments, **options):
         self.relays, self.muted = {}, set()
         super().__init__(*arguments, **options)
@@ -400,7 +405,7 @@ class GatewaySite(SuperClusterSite):
         if (region, kind) != ("west", "gateway"):
             return super().urls(region, kind)
         for name in set(self.regions[region]) - set(self.relays):
-            self.relays[name] = GatewayRelay(self.ports[name]["gateway"], self.muted)
+            self.relays[name] = self.relay_class(self.ports[name]["gateway"], self.muted)
         return [f"nats://127.0.0.1:{self.relays[name].port}" for name in self.regions[region]]
 
     def server_config(self, region, name):

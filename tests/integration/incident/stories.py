@@ -28,6 +28,7 @@ REASSIGN_S = 20  # for a meta leader to see that servers are back, or for a new 
 class Story:
     """Plays an incident on a site, and collects the evidence."""
 
+    leaving_verb = "failover"
     deferred_while_away = ()  # the checks that wait for east's return
 
     def __init__(self, site, schedule):
@@ -93,7 +94,7 @@ class Story:
         for tail in plan.get("tails", ()):
             stated = tail["messages" if tail.get("from_watchers") else "missing"]  # a plan cannot read a watcher's messages
             outage.copied[tail["successor"]] = max(outage.copied.get(tail["successor"], 0), stated or 0)
-        if not plan["verb"].startswith("failover"):
+        if not plan["verb"].startswith(self.leaving_verb):
             return
         if not outage.loss:
             outage.planned_at = plan["printed_at"]
@@ -282,7 +283,7 @@ class Story:
             self.with_meta_leader(self.reach_outage)
             self.starvation.reach("outage")
             may_return = any(fault.kind == "region_returns" for fault in self.faults)
-            self.await_run("failover", "leaving", "west")
+            self.await_run(self.leaving_verb, "leaving", "west")
             self.responder.follow(FAILED_OVER, *[HOME] * may_return, after=["the outage"])
         self.outage.failed_over_at = time.time()
         self.tenants.strand(self.outage.loss)
