@@ -8,6 +8,7 @@
 
 #include "advice_text.h"
 #include "core/health/judge.h"
+#include "core/health/origin_quorum.h"
 #include "core/health/stream_quorum.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
@@ -129,7 +130,7 @@ static bool does_moving_help(const struct trouble *trouble)
     const struct problem *problem = trouble->problem;
     return problem->moving_helps == TRI_YES || problem->is_outage ||
            problem->kind == &problem_server_slow ||
-           (problem->kind == &problem_no_writes &&
+           (problem->moving_helps == TRI_UNKNOWN &&
             ways_have_mirror_of_refusing(trouble->now->model));
 }
 
@@ -153,9 +154,7 @@ static void judge_move(const struct trouble *trouble, char why[ADVICE_BYTES])
 static void judge_evacuation(const struct trouble *trouble, char why[ADVICE_BYTES])
 {
     const struct situation *now = trouble->now;
-    enum plan_verb verb;
-    if (!way_has_verb(WAY_EVACUATE, &verb) || !strategy_has_verb(now->strategy, verb) ||
-        now->is_account_only) {
+    if (!strategy_has_verb(now->strategy, VERB_EVACUATE) || now->is_account_only) {
         NO_HELP(why, NEEDS_SUPER_CLUSTER);
     } else if (!step_region_is_up(trouble->region)) {
         NO_HELP(why, trouble->region->name, " is ",
@@ -234,9 +233,18 @@ void step_text_relieve(const struct step_region *region, struct step_view *out)
 
 void step_text_evacuate(const struct step_region *region, struct step_view *out)
 {
+    const struct situation *now = region->now;
+    int64_t left_ns = servers_hold_left_ns(now->model, (uint32_t)(region - now->regions), false);
     out->has_from = region->role != ROLE_PRIMARY;
-    SAY(out, "evacuate to ", region->target, ", unless you can start the servers of ", region->name,
-        " now: ", region->now->ways.problem);
+    SAY(out, "evacuate to ", region->target);
+    if (left_ns > 0) {
+        out->left_ns = left_ns;
+        SAY(out, " in ");
+        line_count(out->text, sizeof(out->text), (left_ns + NS_PER_S - 1) / NS_PER_S);
+        SAY(out, "s");
+    }
+    SAY(out, ", unless you can start the missing servers of ", region->name, ": ",
+        now->ways.problem);
     COST(out, "an evacuation would ");
     step_cost_loss(region, out);
 }

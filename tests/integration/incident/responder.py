@@ -37,7 +37,7 @@ REJOIN_S = 360  # the meta leader admits a removed server five minutes after the
 UNKNOWN_CONFIGS = "G7 while a region is UNKNOWN"
 CATCHING_UP = ("G27",)
 CAUSES = {  # with the guards that may refuse for a while
-    "the outage": guards.AFTER_LOSS,
+    "the outage": (*guards.AFTER_LOSS, "G75"),
     "the return": (*guards.AFTER_RESTART, *CATCHING_UP, UNKNOWN_CONFIGS),
     "new mirrors": CATCHING_UP,
     "a tenant's new stream": (*CATCHING_UP, "G11"),  # it gets a mirror at any time, which changes the number in the phrase

@@ -249,13 +249,15 @@ class Story:
         self.tenants.reach("late", "east")
 
     def fail_in_part(self):
-        """A minority needs no run, and returns. Otherwise NEXT must offer to stop the region, which the crash then does."""
+        """A minority needs no run, and returns. Otherwise NEXT must offer a way out, and the crash comes instead."""
         PARTIAL_FAULTS[self.schedule.partial](self.site)
         if self.schedule.partial == "minority_dies":
             self.site.pause(12)
             self.responder.expect("a repair", lambda status: not status["next"]["command"] and "server" in status["next"]["text"])
             self.responder.follow(HOME, after=["the return"])
             self.check("after the server's return", "east")
+        elif self.schedule.partial == "majority_dies" and self.site.is_one_namespace:
+            self.responder.expect("an evacuation", lambda status: status["exit_code"] == 2 and status["next"]["step"] == "evacuate")
         else:
             self.responder.expect("the way to fail over", lambda status: status["exit_code"] == 2
                                   and "stop all servers of east" in status["next"]["cost"])

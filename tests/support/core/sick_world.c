@@ -35,6 +35,6 @@ void lose_two_servers(unsigned seconds)
 {
     world.is_alive[1] = world.is_alive[2] = false;
     streams[ORIGIN].leader = -1;
-    streams[ORIGIN].raft = NULL;
+    streams[ORIGIN].raft = "silent:rg1-n1 silent:rg1-n2 silent:rg1-n3";
     pass(seconds);
 }

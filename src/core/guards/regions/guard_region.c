@@ -161,6 +161,12 @@ static bool can_switch_over(const struct guard_ctx *ctx)
             !text_equal(alarms.first[ALARM_NO_WRITES].region, from_name(ctx)));
 }
 
+static bool can_evacuate(const struct guard_ctx *ctx)
+{
+    return strategy_has_verb(ctx->plan->strategy, VERB_EVACUATE) &&
+           model_has_system_account(ctx->model) && ctx->model->meta.has_quorum != TRI_NO;
+}
+
 static const char *explain_not_dead(const struct guard_ctx *ctx)
 {
     switch (verdict_of(ctx)) {
@@ -171,9 +177,7 @@ static const char *explain_not_dead(const struct guard_ctx *ctx)
         return ": other regions still reach it; a failover now causes split brain";
     case VERDICT_OK:
     case VERDICT_DEGRADED:
-        return has_lost_most(ctx)
-                   ? ": most of its servers are down, and its streams have no quorum. "
-                     "Stop the remaining servers, then fail over after the hold"
+        return has_lost_most(ctx) ? ": most of its servers are down, and its streams have no quorum"
                : can_switch_over(ctx) ? ": it is running; use a switchover to move a live region"
                                       : ": its servers respond, although writes are failing";
     case VERDICT_SUSPECT:
@@ -193,7 +197,10 @@ static void remedy_life(struct guard_ctx *ctx)
 {
     enum verdict verdict = verdict_of(ctx);
     bool is_up = verdict == VERDICT_OK || verdict == VERDICT_DEGRADED;
-    if (is_up && !can_switch_over(ctx)) {
+    if (is_up && !can_switch_over(ctx) && can_evacuate(ctx)) {
+        SET_REMEDY(ctx, "Repair ", from_name(ctx), ", or leave it with `farshore plan evacuate`.");
+        guard_set_console_remedy(ctx, "Repair {from}, or press ESC and type :evacuate.");
+    } else if (is_up && !can_switch_over(ctx)) {
         SET_REMEDY(ctx, "Repair ", from_name(ctx),
                    ", or stop all of its servers and fail over after the hold.");
     } else if (is_up) {
@@ -799,6 +806,9 @@ static void check_both(struct guard_ctx *ctx)
         return;
     }
     check_servers(ctx, ctx->from, ctx->life_age_ns, &guard_both);
+    if (ctx->plan->verb == VERB_SWITCHOVER && has_lost_most(ctx)) {
+        remedy_life(ctx);
+    }
 }
 
 const struct guard guard_both = {

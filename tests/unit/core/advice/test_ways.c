@@ -64,6 +64,39 @@ static void a_leader_without_a_successor_is_not_relieved(void **state)
                         "rg1-n1 leads no stream that another server can take over");
 }
 
+static void two_dead_servers_are_evacuated_after_the_hold(void **state)
+{
+    (void)state;
+    world_settings(&world, NS_PER_S, 60 * NS_PER_S);
+    lose_two_servers(25);
+    assert_string_equal(command(), "plan evacuate");
+    assert_in_range(step().left_ns, 30 * NS_PER_S, 40 * NS_PER_S);
+    assert_non_null(strstr(step().cost, "an evacuation would lose "));
+    pass(45);
+    assert_string_equal(step().text, "evacuate to rg2, unless you can start the missing servers of "
+                                     "rg1: stream ORDERS in rg1 has no leader");
+}
+
+static void no_evacuation_leads_to_a_mirror_without_a_leader(void **state)
+{
+    (void)state;
+    streams[MIRROR].leader = -1;
+    lose_two_servers(70);
+    assert_int_equal(ways().cheapest, WAY_WAIT);
+    assert_string_equal(command(), "");
+}
+
+static void with_a_majority_of_servers_the_repair_comes_first(void **state)
+{
+    (void)state;
+    lose_two_servers(0);
+    world.is_alive[1] = true;
+    pass(25);
+    assert_int_equal(step().kind, STEP_WATCH);
+    assert_string_equal(step().text, "Start rg1-n3");
+    assert_non_null(strstr(step().cost, "if that takes too long, evacuate to rg2"));
+}
+
 static void no_move_helps_a_full_stream(void **state)
 {
     (void)state;
@@ -91,6 +124,9 @@ int main(void)
         ONE(a_slow_leader_is_relieved_however_the_verdict_changes),
         ONE(a_slow_follower_only_needs_a_repair),
         ONE(a_leader_without_a_successor_is_not_relieved),
+        ONE(two_dead_servers_are_evacuated_after_the_hold),
+        ONE(no_evacuation_leads_to_a_mirror_without_a_leader),
+        ONE(with_a_majority_of_servers_the_repair_comes_first),
         ONE(no_move_helps_a_full_stream),
         ONE(only_a_failover_helps_a_dead_region),
     };

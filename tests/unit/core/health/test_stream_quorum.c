@@ -329,17 +329,18 @@ static void an_unknown_cause_quotes_the_server(void **state)
                         "The cause is unknown; a write probe gets \"odd error\"");
 }
 
-static void no_region_is_stopped_for_a_mirror_that_has_no_leader_either(void **state)
+static void no_region_is_left_for_a_mirror_that_has_no_leader_either(void **state)
 {
     (void)state;
     probe_for(3, WRITE_TAKEN);
     streams[ORIGIN].leader = -1;
     probe_for(25, WRITE_TIMEOUT);
-    assert_has(step().cost, "stop all servers of rg1");
+    assert_has(step().cost, "evacuate to rg2");
     streams[MIRROR].leader = -1;
     probe_for(5, WRITE_TIMEOUT);
     assert_has(step().text, "writes to ORDERS are failing");
     assert_null(strstr(step().cost, "stop all servers"));
+    assert_null(strstr(step().cost, "evacuate"));
 }
 
 static void a_removed_server_is_not_blamed_on_its_disk(void **state)
@@ -416,7 +417,7 @@ int main(void)
         TEST(a_region_whose_raft_groups_have_stopped_needs_no_probe_for_the_alarm),
         TEST(probes_that_fail_for_longer_than_an_election_are_an_alarm),
         TEST(an_unknown_cause_quotes_the_server),
-        TEST(no_region_is_stopped_for_a_mirror_that_has_no_leader_either),
+        TEST(no_region_is_left_for_a_mirror_that_has_no_leader_either),
         TEST(a_removed_server_is_not_blamed_on_its_disk),
         TEST(a_probe_that_never_succeeded_counts_only_beside_a_missing_quorum),
         TEST(a_stopped_failback_is_not_resumed_while_a_region_is_dead),
