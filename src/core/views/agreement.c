@@ -11,6 +11,7 @@
 #include "core/health/judge.h"
 #include "core/health/regions/witness_impl.h"
 #include "core/health/sourcing/sourcing_rows.h"
+#include "core/util/versions.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/health/fate.h"
@@ -196,6 +197,38 @@ static bool confirms_verdicts(const struct agreement *agreement, const struct mo
         }
     }
     return true;
+}
+
+/* ---- the meta group ---- */
+
+/* Are the servers outside a dead region too few to elect a leader, and able to be rescued? */
+static bool awaits_rescue(const struct agreement *agreement, const struct model *model)
+{
+    int64_t survivors = 0;
+    uint32_t dead = ROW_NONE;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->name == NULL || !row->has_jetstream) {
+            continue;
+        }
+        if (!is_live(agreement, row->region)) {
+            dead = row->region;
+        } else if (!has_reported_size(row) || row->meta.is_rescued) {
+            return false;
+        } else {
+            survivors++;
+        }
+    }
+    return dead != ROW_NONE && !model_is_across_domains(model) && !model->meta.is_size_guessed &&
+           2 * survivors <= model->meta.size && versions_all_from(model, dead, 2, 15, 0) == TRI_YES;
+}
+
+/* A plan that begins with a rescue has no leader to wait for. */
+static bool confirms_meta(const struct agreement *agreement, const struct model *model,
+                          enum agreement_use use)
+{
+    return (model->meta.has_quorum == TRI_YES && model->meta.leader != ROW_NONE) ||
+           (use == AGREE_FOR_PLAN && awaits_rescue(agreement, model));
 }
 
 /* ---- streams ---- */
@@ -416,7 +449,7 @@ enum agreement_gap agreement_find_gap(const struct agreement *agreement, const s
     if (!confirms_verdicts(agreement, model)) {
         return AGREE_GAP_VERDICT;
     }
-    if (model->meta.has_quorum != TRI_YES || model->meta.leader == ROW_NONE) {
+    if (!confirms_meta(agreement, model, use)) {
         return AGREE_GAP_META;
     }
     if (!confirms_streams(agreement, model)) {

@@ -57,14 +57,16 @@ static void start_process(const struct round *round)
     world.model = model_create(alloc_heap(), NULL);
     agreement = (struct agreement){0};
     world_settings(&world, NS_PER_S, 10 * NS_PER_S);
-    for (unsigned i = 0; i < 3; i++) {
+    for (unsigned i = 0; 3 * i < world.servers; i++) {
         post((struct event){
             .type = EVT_REGION,
             .u.region = {.region = world_region_name(3 * i), .role = (enum region_role)i}});
     }
     world_pass(&world, WORLD_MS);
     world_conn(&world, "rg2", CONN_UP);
-    world_conn(&world, "rg3", CONN_UP);
+    if (world.servers == WORLD_SERVERS) {
+        world_conn(&world, "rg3", CONN_UP);
+    }
     if (!round->is_connecting) {
         world_conn(&world, "rg1", world.is_alive[0] ? CONN_UP : CONN_LOST);
     }
@@ -273,6 +275,36 @@ static void a_meta_leader_must_respond(void **state)
     assert_int_equal(first_round((struct round){0}), AGREE_GAP_META);
 }
 
+static void lose_one_of_two_regions(const char *version)
+{
+    plan_world_begin(version, 6);
+    plan_world_kill(false);
+    world.leader = -1;
+    observer_saves();
+}
+
+static void a_plan_with_a_rescue_waits_for_no_meta_leader(void **state)
+{
+    (void)state;
+    lose_one_of_two_regions("2.15.2");
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_NONE);
+    assert_int_equal(gap_for(AGREE_FOR_STATUS), AGREE_GAP_META);
+    assert_int_equal(first_round((struct round){.is_connecting = true}), AGREE_GAP_REPLIES);
+    world_conn(&world, "rg1", CONN_LOST);
+    assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_NONE);
+    world.model->servers[model_find_server(world.model, "rg2-n2")].meta.is_rescued = true;
+    assert_int_equal(gap_for(AGREE_FOR_PLAN), AGREE_GAP_META); /* a leader is about to be elected */
+    world.is_alive[0] = true;
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_VERDICT);
+}
+
+static void servers_without_a_rescue_are_observed_for_the_full_time(void **state)
+{
+    (void)state;
+    lose_one_of_two_regions("2.12.15");
+    assert_int_equal(first_round((struct round){0}), AGREE_GAP_META);
+}
+
 static void a_mirror_must_have_a_leader(void **state)
 {
     (void)state;
@@ -421,6 +453,8 @@ int main(void)
         OUTAGE(every_server_must_list_its_streams),
         OUTAGE(only_a_plan_waits_for_the_consumers),
         OUTAGE(a_meta_leader_must_respond),
+        cmocka_unit_test_teardown(a_plan_with_a_rescue_waits_for_no_meta_leader, end),
+        cmocka_unit_test_teardown(servers_without_a_rescue_are_observed_for_the_full_time, end),
         OUTAGE(a_mirror_must_have_a_leader),
         OUTAGE(a_promotion_that_the_observer_has_not_saved_is_noticed),
         OUTAGE(a_run_counts_until_the_observer_can_have_saved_its_result),
