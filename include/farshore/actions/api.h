@@ -83,6 +83,9 @@ void api_reply_end(struct api_reply *reply);
 enum fs_status api_read(struct api *api, const struct api_request *request, struct api_reply *reply,
                         struct err *err);
 
+/* The meta group cannot have a leader before its rescue, so the next reads wait only for a prompt one. */
+void api_expect_no_leader(struct api *api);
+
 /* The quickest reply so far through this region, or else through any. 0 if there was none. */
 int64_t api_round_trip_ns(struct api *api, const char *region);
 

@@ -365,10 +365,11 @@ static bool send_request(struct api *api, struct pending_request *pending, int64
         options.timeout_ns = wait_ns + pending->trip_ns;
         pending->sent_ns = clock_mono_ns();
         pending->until_ns = pending->sent_ns + options.timeout_ns;
-        if (api->is_of_step || !api_is_reading(request->subject)) {
-            api->pool->leaderless_until_ns = 0; /* a change may be the rescue */
+        if (api->is_of_step) {
+            api->pool->leaderless_until_ns = 0; /* the step may be the rescue */
         }
-        pending->expects_no_leader = pending->sent_ns < api->pool->leaderless_until_ns;
+        pending->expects_no_leader =
+            api_is_reading(request->subject) && pending->sent_ns < api->pool->leaderless_until_ns;
         status = nats_queue_send(pending->queue, &link->nats, &message, &options);
         if (status == ST_INVALID) {
             set_unsent(pending->reply, "the request is too long", "");
@@ -396,6 +397,13 @@ static void note_reply(struct api *api, const struct pending_request *pending)
         api_load_note(&api->pool->load, pending->request->subject, took_ns - link->round_trip_ns,
                       pending->replied_ns);
     }
+    pthread_mutex_unlock(&api->pool->mutex);
+}
+
+void api_expect_no_leader(struct api *api)
+{
+    pthread_mutex_lock(&api->pool->mutex);
+    api->pool->leaderless_until_ns = clock_mono_ns() + LEADERLESS_NS;
     pthread_mutex_unlock(&api->pool->mutex);
 }
 

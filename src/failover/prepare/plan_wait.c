@@ -279,6 +279,9 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model, bool is_
     if (wait->plan == NULL) {
         return;
     }
+    if (wait->plan->awaits_rescue && wait->api != NULL) {
+        api_expect_no_leader(wait->api);
+    }
     plan_find_pending(model, wait->plan, &pending);
     unsigned reasons = reasons_of(wait, &pending, now_ns - wait->begin_ns);
     if (reasons == 0 && kube_plan_is_pending(model, wait->plan, now_ns - wait->begin_ns)) {
