@@ -110,6 +110,9 @@ static void on_event(void *context, const struct event *event)
     } else if (event->type == EVT_STEP && event->u.step.age_ns >= 0 &&
                event->u.step.age_ns < RUN_LOST_NS) {
         nats_feed_follow_run(nats->feed);
+        if (event->u.step.state == ACT_STEP_DONE && text_equal(event->u.step.id, "rescue")) {
+            nats_feed_poll_meta(nats->feed); /* the next step's guards wait for its leader */
+        }
     } else if (is_after_failover(event) || subjects_are_fenced(subjects)) {
         nats_feed_want_consumers(nats->feed);
     }

@@ -82,6 +82,9 @@ void nats_feed_list_again(struct nats_feed *feed);
 /* Streams have changed: request configs and consumers from all regions at the next tick. */
 void nats_feed_poll_again(struct nats_feed *feed);
 
+/* The meta group has a new leader: poll the connected regions for it now. */
+void nats_feed_poll_meta(struct nats_feed *feed);
+
 /* Poll the watchers of each region now, unless a poll is under way. */
 void nats_feed_poll_watchers(struct nats_feed *feed);
 

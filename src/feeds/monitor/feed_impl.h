@@ -191,6 +191,7 @@ struct nats_feed {
     int64_t run_until_ns; /* a run made progress lately; 0 never */
     struct nats_client *client;
     struct ev_timer ticker;
+    struct ev_timer meta_poll; /* see nats_feed_poll_meta() */
     struct feed_region regions[NATS_FEED_REGIONS];
     atomic_int region_count;
     uint64_t notes[FEED_NOTES];
@@ -262,6 +263,7 @@ void feed_put_filter(struct json_out *out, struct feed_region *region);
 
 /* Send the requests that are due; called on each tick and when a route opens. */
 void feed_send_due(struct nats_feed *feed);
+void feed_send_meta(struct nats_feed *feed);
 
 /* The client's on_timeout: a request's window is over. */
 void feed_close_window(void *context, const struct nats_request *request);

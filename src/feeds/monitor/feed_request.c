@@ -377,6 +377,16 @@ void feed_send_due(struct nats_feed *feed)
     }
 }
 
+void feed_send_meta(struct nats_feed *feed)
+{
+    for (int i = 0; i < atomic_load(&feed->region_count); i++) {
+        struct feed_region *region = &feed->regions[i];
+        if (region->via == region->index) {
+            (void)send_request(region, region->via, ASK_META, REASON_EXTRA, clock_mono_ns());
+        }
+    }
+}
+
 void feed_poll_now(struct feed_region *region)
 {
     int64_t now_ns = clock_mono_ns();

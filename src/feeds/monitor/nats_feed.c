@@ -301,6 +301,19 @@ static enum fs_status open_client(struct nats_feed *feed, struct err *err)
     return nats_client_open(&feed->client, &options, err);
 }
 
+static void on_meta_poll(struct ev_loop *loop, struct ev_timer *timer, int revents)
+{
+    (void)loop;
+    (void)revents;
+    feed_send_meta(timer->data);
+}
+
+/* A request is an event too, so it is not sent from within a sink. */
+void nats_feed_poll_meta(struct nats_feed *feed)
+{
+    ev_timer_start(feed->loop, &feed->meta_poll);
+}
+
 static enum fs_status open_connection(struct feed_region *region,
                                       const struct nats_endpoint *endpoint, struct err *err)
 {
@@ -364,7 +377,8 @@ enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_opt
     }
     double interval_s = (double)feed->interval_ns / (double)NS_PER_S;
     ev_timer_init(&feed->ticker, on_tick, interval_s, interval_s);
-    feed->ticker.data = feed;
+    ev_timer_init(&feed->meta_poll, on_meta_poll, 0., 0.);
+    feed->ticker.data = feed->meta_poll.data = feed;
     ev_timer_start(feed->loop, &feed->ticker);
     enum fs_status status = open_client(feed, err);
     if (status == ST_OK) {
@@ -384,6 +398,7 @@ enum fs_status nats_feed_close(struct nats_feed *feed, int wait_ms)
         return ST_OK;
     }
     ev_timer_stop(feed->loop, &feed->ticker);
+    ev_timer_stop(feed->loop, &feed->meta_poll);
     enum fs_status status = nats_client_close(feed->client, wait_ms);
     pthread_mutex_destroy(&feed->mutex);
     pthread_mutex_destroy(&feed->clients_mutex);

@@ -97,6 +97,25 @@ bool step_query_meta_leader(struct step_ctx *ctx, struct meta_leader *out)
     return is_there;
 }
 
+/* The servers that the plan counts on. A request to all ends once so many have replied. */
+static size_t count_survivors(const struct step_ctx *ctx)
+{
+    return (size_t)step_planned_u64(ctx, "quorum");
+}
+
+/* True if all of those have replied as members that know no leader. */
+static bool are_all_leaderless(const struct step_ctx *ctx, const struct api_reply *reply)
+{
+    size_t count = 0;
+    for (struct json_lines lines = json_lines(json_span_buf(&reply->body));
+         json_lines_next(&lines);) {
+        struct json_span meta = json_get(lines.item, "data.meta_cluster");
+        bool knows_leader = json_has(meta, "leader") && !json_is_text(meta, "leader", "");
+        count += meta.length > 0 && !knows_leader ? 1 : 0;
+    }
+    return count > 0 && count == count_survivors(ctx);
+}
+
 static enum step_check check_quorum(struct step_ctx *ctx)
 {
     struct err err = {0};
@@ -106,20 +125,18 @@ static enum step_check check_quorum(struct step_ctx *ctx)
                                         .is_system = true,
                                         .is_gathered = true,
                                         .subject = SYS_PING_JSZ,
-                                        .wait_ns = GATHER_NS};
+                                        .wait_ns = GATHER_NS,
+                                        .reply_count = count_survivors(ctx)};
     enum step_check checked = STEP_CHECK_NO_RESPONSE;
-    if (step_query_meta_leader(ctx, &leader)) {
-        return step_report(ctx, STEP_CHECK_YES, HAS_QUORUM_TEXT);
-    }
     if (api_read(ctx->api, &request, &reply, &err) != ST_OK) {
         step_note(ctx, "%s", err.text);
+    } else if (has_leader_reply(&reply) ||
+               (!are_all_leaderless(ctx, &reply) && step_query_meta_leader(ctx, &leader))) {
+        checked = step_report(ctx, STEP_CHECK_YES, HAS_QUORUM_TEXT);
     } else if (reply.body.length == 0) {
         step_note(ctx, "%s", reply.text);
     } else {
-        checked =
-            has_leader_reply(&reply)
-                ? step_report(ctx, STEP_CHECK_YES, HAS_QUORUM_TEXT)
-                : step_report(ctx, STEP_CHECK_NO, "the meta group has no leader with a quorum");
+        checked = step_report(ctx, STEP_CHECK_NO, "the meta group has no leader with a quorum");
     }
     api_reply_end(&reply);
     return checked;
@@ -127,11 +144,10 @@ static enum step_check check_quorum(struct step_ctx *ctx)
 
 static bool await_election(struct step_ctx *ctx)
 {
-    struct meta_leader leader;
     struct wait wait = wait_begin_for(WAIT_READ_BACK, ELECTION_NS);
-    bool is_elected = step_query_meta_leader(ctx, &leader);
-    while (!is_elected && wait_retry(&wait)) {
-        is_elected = step_query_meta_leader(ctx, &leader);
+    bool is_elected = false;
+    while (!is_elected && wait_next(&wait)) {
+        is_elected = check_quorum(ctx) == STEP_CHECK_YES;
     }
     return is_elected;
 }
@@ -156,7 +172,8 @@ static enum fs_status execute_rescue(struct step_ctx *ctx, struct api_reply *rep
                                         .is_gathered = true,
                                         .subject = ctx->step->subject,
                                         .body = ctx->body,
-                                        .wait_ns = GATHER_NS};
+                                        .wait_ns = GATHER_NS,
+                                        .reply_count = count_survivors(ctx)};
     for (struct wait wait = wait_begin(WAIT_RESCUE);; (void)wait_pause(&wait)) {
         enum fs_status status = api_change(ctx->api, &ctx->right, &request, reply, err);
         if (status == ST_OK && reply->outcome == OUTCOME_OK) {

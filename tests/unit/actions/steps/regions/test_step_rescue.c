@@ -13,8 +13,11 @@
 #define LEADER_REPLY                                                                               \
     "{\"server\":{\"name\":\"a\"},\"data\":{\"meta_cluster\":{\"leader\":\"a\","                   \
     "\"cluster_size\":6,\"quorum_needed\":3,\"replicas\":[{\"active\":1},{\"active\":1}]}}}"
+#define LEADERLESS_REPLY "{\"data\":{\"meta_cluster\":{\"cluster_size\":6}}}\n"
+#define FOLLOWER_REPLY "{\"data\":{\"meta_cluster\":{\"leader\":\"a\"}}}\n"
 
 static struct servers {
+    const char *gathered; /* the first replies to a request to all; NULL: only the leader's */
     int64_t now_ns;
     int64_t first_forgets_ns;  /* from then on, a server with a short log accepts */
     int64_t winner_forgets_ns; /* likewise the server with the longest log */
@@ -51,10 +54,16 @@ int __wrap_nanosleep(const struct timespec *time, struct timespec *left)
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err)
 {
-    (void)api, (void)request, (void)err;
+    (void)api, (void)err;
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
-    strbuf_put(&reply->body, has_leader() ? LEADER_REPLY : "{}");
+    if (request->is_gathered && servers.gathered != NULL) {
+        servers.now_ns += request->reply_count == 3 ? 0 : request->wait_ns;
+        strbuf_put(&reply->body, servers.gathered);
+    } else {
+        servers.now_ns += has_leader() ? 0 : request->wait_ns;
+        strbuf_put(&reply->body, has_leader() ? LEADER_REPLY : "{}");
+    }
     return ST_OK;
 }
 
@@ -110,12 +119,39 @@ static void without_a_leader_only_a_rescue_that_no_server_accepted_is_refused(vo
     assert_int_equal(rescue(1000, 1000), OUTCOME_REFUSED);
 }
 
+static enum step_check check(const char *gathered, bool is_elected)
+{
+    static const struct plan_step step = {
+        .kind = DO_RESCUE, .values = {{"quorum", "3"}}, .value_count = 1};
+    servers = (struct servers){.gathered = gathered, .now_ns = 1, .elected_ns = is_elected ? 1 : 0};
+    return step_ops_rescue.check(&(struct step_ctx){.step = &step});
+}
+
+static void survivors_that_all_know_no_leader_end_the_check_at_once(void **state)
+{
+    (void)state;
+    assert_int_equal(check(LEADERLESS_REPLY LEADERLESS_REPLY LEADERLESS_REPLY, false),
+                     STEP_CHECK_NO);
+    assert_int_equal(servers.now_ns, 1);
+}
+
+static void a_leader_that_is_not_among_the_first_replies_is_found(void **state)
+{
+    (void)state;
+    assert_int_equal(check(LEADERLESS_REPLY FOLLOWER_REPLY LEADERLESS_REPLY, true), STEP_CHECK_YES);
+    assert_int_equal(check(LEADERLESS_REPLY "{\"data\":{}}\n" LEADERLESS_REPLY, true),
+                     STEP_CHECK_YES);
+    assert_int_equal(check(FOLLOWER_REPLY FOLLOWER_REPLY FOLLOWER_REPLY, false), STEP_CHECK_NO);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(one_request_is_enough_if_the_winner_accepts_it),
         cmocka_unit_test(the_request_is_repeated_for_a_winner_that_forgets_its_leader_later),
         cmocka_unit_test(without_a_leader_only_a_rescue_that_no_server_accepted_is_refused),
+        cmocka_unit_test(survivors_that_all_know_no_leader_end_the_check_at_once),
+        cmocka_unit_test(a_leader_that_is_not_among_the_first_replies_is_found),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
