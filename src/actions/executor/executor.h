@@ -60,6 +60,7 @@ struct run_peer_removal {
     bool has_thread, has_run;
     atomic_bool is_claimed;       /* by that thread, or by the plan's order */
     size_t steps_left;            /* that it must follow; under exec->mutex, like `failure` */
+    size_t updates_left;          /* of dead streams, which the servers refuse once flagged */
     size_t deletes_left;          /* of origins, if its server is only safe without them */
     char failure[ERR_TEXT_BYTES]; /* why it failed; else empty */
 };

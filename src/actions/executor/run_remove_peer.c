@@ -4,12 +4,14 @@
  * Why:   the step is planned last, where it delays no application and the dead origins are already deleted.
  *        A large copy, or a workload that does not start, can take longer than a rescue lasts.
  * How:   a thread runs the step out of turn, once the rescue is old and the fences have been tried.
+ *        That thread also flags the dead servers ahead of the step, whose wait then overlaps the copies.
  * Rules: its failure does not stop the run. The result says that the quorum will end.
  * See:   step_remove_peer.c; tests/integration/keep_names/lasting_quorum.py
  */
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/steps/regions/step_remove_peer.h"
 #include "executor.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
@@ -22,6 +24,34 @@
 static bool is_dead_fence(const struct plan_step *step)
 {
     return step->kind == DO_FENCE && plan_step_value(step, PLAN_INTERIM) == NULL;
+}
+
+static bool precedes_flags(const struct plan_step *step)
+{
+    return step->kind == DO_RESCUE || step->kind == DO_HOLD || is_dead_fence(step);
+}
+
+static bool may_flag(struct executor *exec)
+{
+    pthread_mutex_lock(&exec->mutex);
+    bool is_it =
+        exec->peer_removal.updates_left == 0 && exec->halted == RUN_NONE && exec->failed_lanes == 0;
+    pthread_mutex_unlock(&exec->mutex);
+    return is_it;
+}
+
+/* On any failure, the step flags them itself. */
+static void flag_ahead(struct executor *exec)
+{
+    const struct run_hooks *hooks = &exec->options->hooks;
+    size_t index = exec->peer_removal.index;
+    struct step_ctx ctx = executor_step_ctx(exec, index);
+    bool is_of_stream = false;
+    /* A request under the step's own id would tell a reader of the journal that the removal has begun. */
+    ctx.right.step = exec->options->steps[exec->rescue].id;
+    if (hooks->judge == NULL || hooks->judge(hooks->context, index, &is_of_stream, NULL) == ST_OK) {
+        (void)step_flag_dead_servers(&ctx, NULL);
+    }
 }
 
 /* A resumed run does not know when the rescue began. */
@@ -50,8 +80,12 @@ static void *watch(void *context)
     struct executor *exec = context;
     struct run_step_result result;
     struct wait wait = wait_begin(WAIT_PEER_REMOVAL_DUE);
+    bool has_flagged = exec->rescue == RUN_NONE;
     while (!atomic_load(&exec->peer_removal.is_claimed) && !run_is_stopping(exec)) {
-        if (!is_due(exec)) {
+        if (!has_flagged && may_flag(exec)) {
+            has_flagged = true;
+            flag_ahead(exec);
+        } else if (!is_due(exec)) {
             (void)wait_pause(&wait);
         } else if (awaits_deletes(exec)) {
             /* The server has the only replica of an origin, which the removal can erase. A run that
@@ -79,6 +113,7 @@ void run_peer_removal_begin(struct executor *exec)
         if (!run_is_done(options, i) && !run_is_skipped(options, i)) {
             removal->index = step->kind == DO_REMOVE_PEER_FOR_QUORUM ? i : removal->index;
             removal->steps_left += step->kind == DO_RESCUE || is_dead_fence(step) ? 1 : 0;
+            removal->updates_left += precedes_flags(step) ? 1 : 0;
             deletes += step->kind == DO_ERASE ? 1 : 0;
         }
     }
@@ -110,6 +145,9 @@ bool run_peer_removal_is_unsafe(const struct executor *exec, size_t index)
 void run_peer_removal_note(struct executor *exec, const struct step_ctx *ctx, bool is_done)
 {
     struct run_peer_removal *removal = &exec->peer_removal;
+    if (precedes_flags(ctx->step) && is_done && removal->updates_left > 0) {
+        removal->updates_left--;
+    }
     if (ctx->step->kind == DO_REMOVE_PEER_FOR_QUORUM) {
         text_copy(removal->failure, sizeof(removal->failure), is_done ? "" : ctx->text);
     } else if ((ctx->step->kind == DO_RESCUE || is_dead_fence(ctx->step)) &&

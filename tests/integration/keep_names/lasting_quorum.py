@@ -39,6 +39,10 @@ class TwoRegions(Deployment):
         leader = retry("a meta leader in west", lambda: self.monitor("west-n1", "jsz")["meta_cluster"].get("leader"))
         return {leader, *(peer["name"] for peer in self.monitor(leader, "jsz")["meta_cluster"]["replicas"])}
 
+    def flagged(self):
+        leader = self.monitor("west-n1", "jsz")["meta_cluster"]["leader"]
+        return {peer["name"] for peer in self.monitor(leader, "jsz")["meta_cluster"]["replicas"] if peer.get("offline")}
+
     def crash(self, *saved):
         self.publish("orders.new", ["before"], "east")
         self.wait_until_mirrored()
@@ -172,6 +176,7 @@ def long_run(farshore):
         end = time.monotonic() + RESCUE_S
         retry("the promotion", lambda: "mirror" not in site.info("ORDERS_MIRROR")["config"])
         check("the removal does not delay the promotion", len(site.members()) == 6)
+        retry("the dead servers are flagged offline ahead of the removal", lambda: site.flagged() == set(site.regions["east"]))
         while len(site.members()) == 6 and time.monotonic() < end:
             time.sleep(2)
         check("a server is removed during the rescue, while an earlier step still runs", len(site.members()) == 5 and run.poll() is None)

@@ -13,10 +13,11 @@ import sys
 import time
 
 import parts
-from bridge import Site, begin, check_copying
+from bridge import WAIVED, Site, begin, check_copying
 from checks import check, retry
 from clients import PATIENCE_S, find_ended, find_libraries, list_commands
 from deployment import ORIGINS, Apps
+from guards import AFTER_LOSS
 from on_call import DONE, KILLED, Hold, Incident
 from servers import server_version
 from shared import Cases
@@ -154,8 +155,25 @@ def synced(farshore, stop_at):
         check("no key was reported missing", not missed, missed[:5])
 
 
+def two_regions(farshore, stop_at):
+    """The run flags the dead servers offline before it deletes the buckets, so the watchers' retries are refused meanwhile."""
+    find_libraries()
+    with Incident(farshore, stop_at, origins=buckets("HELD", "MIXED"), has_tails=False, has_arbiter=False) as site:
+        watched = [Watched(site, "HELD", "go", "py"), Watched(site, "MIXED", "js")]
+        for bucket in watched:
+            bucket.wait_until_counted()
+        site.wait_until_saved()
+        site.kill("east")
+        run = site.machine().begin("failover", waive=WAIVED, retry_on=AFTER_LOSS)
+        check("the run is DONE, and has held the watchers", run.wait().code == DONE and "2 watchers wait" in run.text, run.text)
+        check("it has removed a server", "is removed" in run.text, run.text)
+        for bucket in watched:
+            bucket.write("afterwards")
+            bucket.check_received()
+
+
 def main(farshore, stop_at):
-    for part in parts.select([watchers, synced]):
+    for part in parts.select([watchers, synced, two_regions]):
         if server_version() < (2, 15):
             print("before nats-server 2.15, a bucket's copy is not closed: skipped")
             sys.exit(77)

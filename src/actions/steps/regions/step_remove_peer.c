@@ -5,11 +5,12 @@
  * Facts: a removed server that runs is admitted again after five minutes.
  * See:   core/plan/regions/plan_remove_peer.c; run_remove_peer.c; tests/integration/keep_names/lasting_quorum.py
  */
+#include "step_remove_peer.h"
+
 #include <openssl/evp.h>
 #include <string.h>
 
 #include "actions/client/api_impl.h"
-#include "actions/steps/step.h"
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/meta_members.h"
 #include "farshore/core/formats/replaced.h"
@@ -188,6 +189,33 @@ static enum fs_status record_removal(struct step_ctx *ctx, struct err *err)
     return store_record(ctx, record, err);
 }
 
+/*
+ * At the removal, the meta leader gives the server's replicas to any server of its region that is not
+ * flagged offline, so all dead ones are flagged first. It also deletes the server's ephemeral consumers,
+ * and responds to the clients that asked for them, which ends a KV watcher that still waits. Once the
+ * servers are flagged, new requests get an error after which a watcher retries. The pause of 5.5 s
+ * outlasts the earlier requests, whose default timeout is 5 s. Each turn proves the removal again,
+ * because a server may have returned.
+ */
+enum fs_status step_flag_dead_servers(struct step_ctx *ctx, struct err *err)
+{
+    struct api_reply reply = {0};
+    struct members members;
+    enum fs_status status = ST_OK;
+    for (struct wait wait = wait_begin(WAIT_FLAGGED_OFFLINE); status == ST_OK;) {
+        status = prove_removable(ctx, &reply, &members, err);
+        if (status != ST_OK || members.unflagged == 0) {
+            break;
+        }
+        status = flag_offline(ctx, &reply, err);
+        if (status == ST_OK && !wait_retry(&wait)) {
+            status = err_set(err, ST_REFUSED, "the dead servers could not be flagged offline");
+        }
+    }
+    api_reply_end(&reply);
+    return status;
+}
+
 static enum fs_status prepare_removal(struct step_ctx *ctx, struct err *err)
 {
     struct api_reply reply = {0};
@@ -203,25 +231,8 @@ static enum fs_status prepare_removal(struct step_ctx *ctx, struct err *err)
          * record. */
         status = record_removal(ctx, err);
     }
-    /* At the removal, the meta leader gives the server's replicas to any server of its region that
-     * is not flagged offline, so all dead ones are flagged first. It also deletes the server's
-     * ephemeral consumers, and responds to the clients that asked for them, which ends a KV watcher
-     * that still waits. Once the servers are flagged, new requests get an error after which a
-     * watcher retries. The pause of 5.5 s outlasts the earlier requests, whose default timeout is 5
-     * s, and is nearly all of this step's time. Each turn proves the removal again, because a
-     * server may have returned. */
-    for (struct wait wait = wait_begin(WAIT_FLAGGED_OFFLINE); status == ST_OK;) {
-        status = prove_removable(ctx, &reply, &members, err);
-        if (status != ST_OK || members.unflagged == 0) {
-            break;
-        }
-        status = flag_offline(ctx, &reply, err);
-        if (status == ST_OK && !wait_retry(&wait)) {
-            status = err_set(err, ST_REFUSED, "the dead servers could not be flagged offline");
-        }
-    }
     api_reply_end(&reply);
-    return status;
+    return status == ST_OK ? step_flag_dead_servers(ctx, err) : status;
 }
 
 static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
