@@ -18,7 +18,7 @@ static void describe(const struct model *model, uint32_t index, struct problem *
     const char *limit = fill.is_msgs ? "max_msgs" : "max_bytes";
     problem->for_ns = row->last_ts_ns > 0 ? wide_minus(model->at_ns, row->last_ts_ns) : 0;
     PROBLEM_PRINT(problem->text, "stream %s is full: %s", row->stream, FILL_TEXT(&fill));
-    PROBLEM_PRINT(problem->hurts, "It refuses writes");
+    PROBLEM_PRINT(problem->hurts, "Writes are refused");
     if (!row->traits.drops_consumed || reader.trouble == READER_OK) {
         PROBLEM_PRINT(problem->cause, "It has reached its %s, and has discard: new", limit);
         PROBLEM_PRINT(problem->remedy, "Raise %s of %s, or purge messages", limit, row->stream);
