@@ -1,4 +1,5 @@
-"""Ten ordinary faults on two regions of three: the main screen names each cause, the wallboard agrees, and the chat stays short.
+"""Ten ordinary faults on two regions of three: the main screen names each cause, the wallboard agrees, the chat stays short,
+and the post-mortem has the true start.
 
 Usage: ten_faults.py FARSHORE [FAULT...] [--minutes N] [--screens]
 
@@ -8,6 +9,7 @@ them stretch it to --minutes. --screens also prints the screens of faults that p
 """
 import argparse
 import contextlib
+import datetime
 import http.server
 import json
 import os
@@ -39,6 +41,7 @@ OPTIONS = PARSER.parse_args()
 FARSHORE = OPTIONS.farshore
 RED = "38;5;203m"  # sev.crit of the default theme
 NAMED_S, MESSAGES_MOST = 30, 4
+START_ERROR_S = 7  # consumers and links are sampled every 5 s
 STREAMS = {"ORDERS": {}, "STATEMENTS": {}, "CLICKS": {"max_msgs": 300},
            "EMAILS": {"retention": "workqueue", "max_msgs": 60, "discard": "new"}}
 CONSUMERS = {"ORDERS": "shipper", "EMAILS": "mailer"}
@@ -151,6 +154,9 @@ class Site(Distant, Testbed):
     def stream_leader(self, stream):
         return self.api("app", "east", "STREAM.INFO." + stream)["cluster"]["leader"]
 
+    def gateway_pending(self, name):
+        return self.monitor(name, "gatewayz")["outbound_gateways"]["west"]["connection"]["pending_bytes"]
+
     def critical_problems(self):
         with HTTP.open(f"http://{self.listener}/metrics", timeout=5) as reply:
             return re.findall(r'(?im)^farshore_problem\{.*severity="crit.*', reply.read().decode())
@@ -162,9 +168,24 @@ class Site(Distant, Testbed):
         last = {body["dedup_key"]: body for body in self.receiver.accepted("/json") if body["event"] not in ("check", "run")}
         return [body["summary"] for body in last.values() if not body["resolved"] and body["severity"] != "info"]
 
+    def is_calm(self):
+        """The chat gets a region's recovery later than a JSON webhook does."""
+        chat = "\n".join(body["text"] for body in self.receiver.accepted("/slack"))
+        verdicts = dict(re.findall(r"Region (\S+) \S+ is (\w+)", chat))
+        return not self.open_incidents() and set(verdicts.values()) <= {"OK"} and self.console.has(["both regions are OK"])
+
+    def incident_start(self, during):
+        """According to the post-mortem of the incident that went on at this time."""
+        moment = time.strftime("%Y-%m-%dT%H:%M:%SZ", time.gmtime(during))
+        export = self.farshore("export", "--incident", moment, "--format", "json")
+        if export.returncode != 0:
+            return 0
+        start = json.loads(export.stdout)["incidents"][0]["times"]["fault"]["at"]
+        return datetime.datetime.fromisoformat(start.replace("Z", "+00:00")).timestamp()
+
     def wait_until_calm(self, when):
         try:
-            retry(when, lambda: not self.open_incidents() and self.console.has(["both regions are OK"]))
+            retry(when, self.is_calm)
         except SystemExit:
             expect(f"the deployment is calm {when}", False, self.open_incidents(), "\n" + self.console.text())
 
@@ -195,7 +216,8 @@ def flooding(client, subject, count, size):
 
 def dead_workers(site):
     site.workers["EMAILS"].end()
-    yield ["EMAILS is full", "mailer has no worker", "refuses writes"], ["only partly served", "EMAILS is full"]
+    retry("a full queue", lambda: site.api("app", "east", "STREAM.INFO.EMAILS")["state"]["messages"] == STREAMS["EMAILS"]["max_msgs"])
+    yield ["EMAILS is full", "mailer has no worker", "Writes are refused"], ["only partly served", "EMAILS is full"]
     site.workers["EMAILS"] = site.start_worker("EMAILS")
 
 
@@ -213,26 +235,27 @@ def full_account(site):
 
 def wrong_password(site):
     with repeating(lambda: connect(site.all_ports()[0], "app", "outdated", name="checkout"), 0.5):
-        yield ["login of client checkout is refused"], ["checkout"]
+        yield ["login of client checkout is refused", "cannot connect"], ["checkout"]
 
 
 def slow_subscriber(site):
     with site.client("app", "east", name="ticker") as ticker, site.client("app", "east") as app:
         ticker.send("SUB prices 2\r\n")
         with flooding(app, "prices", 1, 500_000):
-            yield ["client ticker was disconnected as a slow consumer"], ["ticker"]
+            retry("a disconnect", lambda: any(site.monitor(name, "varz")["slow_consumers"] for name in site.regions["east"]))
+            yield ["client ticker was disconnected as a slow consumer", "misses messages"], ["ticker"]
 
 
 def flood(site):
     site.add_consumer("CLICKS", "warehouse")
     with site.client("app", "east") as app, flooding(app, "clicks.a", 20, 10):
-        yield ["CLICKS discards messages before consumer warehouse"], ["warehouse"]
+        yield ["CLICKS discards messages before consumer warehouse", "has missed about"], ["warehouse"]
     site.api("app", "east", "CONSUMER.DELETE.CLICKS.warehouse")
 
 
 def api_down(_site):
     Health.status = 503
-    yield ["east", "probe api .*503"], ["DEGRADED"]
+    yield ["the endpoint of east fails", "probe api: 503", "not served"], ["not served: the probe api fails in east"]
     Health.status = 200
 
 
@@ -244,7 +267,7 @@ def slow_server(site):
 
     name = site.stream_leader("ORDERS")
     with repeating(stall, 0.3):
-        yield [f"server {name} is slow"], [f"{name} is slow"]
+        yield [f"server {name} is slow", "slow writes|replicas lag"], [f"{name} is slow"]
 
 
 def narrow_gateway(site):
@@ -252,20 +275,21 @@ def narrow_gateway(site):
         reader.send("SUB backups 2\r\n")
         site.link.mbit = 4
         with repeating(lambda: reader.socket.recv(1 << 22), 0.02), flooding(app, "backups", 1, 200_000):
-            yield ["link east -> west is CONGESTED"], ["CONGESTED"]
+            retry("a backlog of 5 s", lambda: max(map(site.gateway_pending, site.regions["east"])) > 5 * site.link.mbit * 1e6 / 8)
+            yield ["link east -> west is CONGESTED", "Requests across the link time out"], ["CONGESTED"]
         site.link.mbit = None
 
 
 def frozen_server(site):
     site.running["east-n3"].send_signal(signal.SIGSTOP)
-    yield ["2/3 servers respond", "east-n3"], ["DEGRADED"]
+    yield ["east is DEGRADED", "east-n3 not responding"], ["east is DEGRADED"]
     site.running["east-n3"].send_signal(signal.SIGCONT)
 
 
 def two_dead_servers(site):
     for name in ("east-n2", "east-n3"):
         site.stop(name)
-    yield ["no leader", "1/3 servers|missing servers of east", "ORDERS|EMAILS|CLICKS"], ["(?i)no leader|no writes"]
+    yield ["4 streams in east have no leader", "accept no writes", "1/3 servers"], ["only partly served", "have no leader"]
     for name in ("east-n2", "east-n3"):
         site.launch(name)
 
@@ -279,7 +303,7 @@ OF_ONE_APPLICATION = (wrong_password, slow_subscriber, flood)
 def play(site, fault):
     name, chat_before, pages_before = fault.__name__, len(site.receiver.accepted("/slack")), len(site.pages())
     with contextlib.contextmanager(fault)(site) as (on_console, on_wall):
-        began = time.monotonic()
+        began, began_at = time.monotonic(), time.time()
         for what, screen, patterns in (("the main screen", site.console, on_console), ("the wallboard", site.wall, on_wall)):
             while not (is_named := screen.has(patterns)) and time.monotonic() < began + NAMED_S:
                 time.sleep(0.5)
@@ -295,6 +319,8 @@ def play(site, fault):
     chat = [body["text"] for body in site.receiver.accepted("/slack")[chat_before:]]
     expect(f"{name}: the chat has {len(chat)} messages", len(chat) <= MESSAGES_MOST)
     print(*chat, sep="\n", flush=True)
+    error_s = site.incident_start(began_at + NAMED_S - START_ERROR_S) - began_at
+    expect(f"{name}: the post-mortem starts at {error_s:+.0f} s", abs(error_s) <= START_ERROR_S, site.farshore("incidents").stdout)
     if fault in OF_ONE_APPLICATION:
         expect(f"{name}: nothing was paged", not site.pages()[pages_before:], *site.pages()[pages_before:])
 
@@ -333,6 +359,8 @@ def ordinary(site):
             site.wait_until_calm("after " + chore.__name__)
             time.sleep(max(0, began + OPTIONS.minutes * 60 * count / len(chores) - time.monotonic()))
             expect(f"{chore.__name__}: nothing was red", not red, *(f"\n{line}" for line in sorted(red)))
+            if red:
+                print(pathlib.Path(site.dir, "observer.log").read_text(), flush=True)
             red.clear()
     expect("nothing was paged", not site.pages(), *site.pages())
     print(*(body["text"] for body in site.receiver.accepted("/slack")), sep="\n", flush=True)
