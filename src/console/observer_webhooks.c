@@ -72,6 +72,7 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     struct tracker_input input = {
         .mono_ns = clock_mono_ns(),
         .at_ns = clock_wall_ns(),
+        .clear_ns = self->clear_ns,
         .regions = regions,
         .run = view_run(model, RUN_ELSEWHERE, &run) && run.run != NULL ? &run : NULL,
         .approval = view_approval(model, &approval) ? &approval.step : NULL,
@@ -102,7 +103,8 @@ enum fs_status observer_webhooks_open(struct observer_webhooks *self, struct ev_
     if (config->notifications.webhooks.count == 0) {
         return ST_OK;
     }
-    *self = (struct observer_webhooks){.loop = loop, .session = session};
+    *self = (struct observer_webhooks){
+        .loop = loop, .session = session, .clear_ns = config->verdict.clear_ns};
     ev_timer_init(&self->timer, on_timer, 0., period_s);
     self->timer.data = self;
     enum fs_status status = webhooks_open(&self->webhooks, config, err);

@@ -14,6 +14,7 @@ struct observer_webhooks {
     struct ev_loop *loop;
     struct session *session;
     struct webhooks *webhooks; /* NULL: none is configured */
+    int64_t clear_ns;
     struct tracker *tracker;
     const struct observer_check *check; /* the caller sets it after opening */
     ev_timer timer;

@@ -120,18 +120,19 @@ static bool is_held_back(const struct tracker *tracker, const struct tracker_inp
                          const struct problem *refusal)
 {
     const struct problem_list *list = input->problems;
-    for (size_t i = 0; row->audience == NOTICE_FOR_PEOPLE && i < list->count; i++) {
+    if (row->audience != NOTICE_FOR_PEOPLE || row->was_down) {
+        return false;
+    }
+    if (region->verdict == VERDICT_OK) {
+        return row->topic.severity != NOTICE_INFO && region->for_ns < input->clear_ns;
+    }
+    for (size_t i = 0; region->verdict == VERDICT_DEGRADED && i < list->count; i++) {
         const struct problem *problem = &list->at[i];
-        if (problem->kind != &problem_region || !text_equal(problem->subject, region->name)) {
-            continue;
+        if (problem->kind == &problem_region && text_equal(problem->subject, region->name)) {
+            const struct problem_kind *cause = (refusal != NULL ? refusal : problem)->hidden_by;
+            return (cause != NULL && cause->webhook.after_ns == 0) ||
+                   tracker_is_aftermath(tracker, input, problem);
         }
-        if (region->verdict == VERDICT_OK) {
-            return !row->was_down && row->topic.severity != NOTICE_INFO;
-        }
-        const struct problem_kind *cause = (refusal != NULL ? refusal : problem)->hidden_by;
-        bool has_cause = (cause != NULL && cause->webhook.after_ns == 0) ||
-                         tracker_is_aftermath(tracker, input, problem);
-        return region->verdict == VERDICT_DEGRADED && !row->was_down && has_cause;
     }
     return false;
 }

@@ -31,6 +31,7 @@
 /* The present. Everything is borrowed for one call. */
 struct tracker_input {
     int64_t mono_ns, at_ns;
+    int64_t clear_ns;                  /* verdict.clear */
     const struct region_view *regions; /* the configured ones */
     size_t region_count;
     const struct problem_list *problems;

@@ -223,8 +223,7 @@ static void a_degraded_region_pages_once_it_refuses_writes(void **state)
 static void people_get_no_recovery_until_it_has_lasted(void **state)
 {
     struct scene *scene = settled(state);
-    struct problem *problem = set_problem(scene, &problem_region, SEV_WARN);
-    text_copy(problem->subject, sizeof(problem->subject), "rg1");
+    scene->input.clear_ns = 100 * NS_PER_S; /* the list may never have had so brief a problem */
     set(scene, 0, VERDICT_DEGRADED);
     EXPECT(scene, 7, "rg1=DEGRADED ", "");
     for (int i = 0; i < 8; i++) {
@@ -234,9 +233,7 @@ static void people_get_no_recovery_until_it_has_lasted(void **state)
         EXPECT(scene, 7, "", "");
     }
     set(scene, 0, VERDICT_OK);
-    set_clearing(scene);
     EXPECT(scene, 100, "", "");
-    set_problem(scene, NULL, SEV_OK);
     EXPECT(scene, 2, "rg1=OK ", "");
 }
 
