@@ -9,6 +9,9 @@
 /* Problems that follow each other this closely are one failure. It covers the time to find the second. */
 #define UNBROKEN_NS (15 * NS_PER_S)
 
+/* A warning that turns critical this soon was that failure's beginning. An older one is not. */
+#define PRELUDE_NS (60 * NS_PER_S)
+
 /* A region has its verdicts, and the other kinds warn of a risk, often for weeks. */
 static bool is_lasting_harm(const struct problem *problem)
 {
@@ -90,13 +93,14 @@ static void emit_start(const struct model *model, const struct problem *problem,
         (known != NULL && (known->is_failing || !is_failing))) {
         return;
     }
+    bool has_own_start = known != NULL && problem->for_ns > PRELUDE_NS;
     const struct evt_harm harm = {.kind = problem->kind->id,
                                   .subject = text_unless_empty(problem->subject),
                                   .text = problem->text,
                                   .cause = text_unless_empty(problem->cause),
                                   .hurts = text_unless_empty(problem->hurts),
                                   .region = text_unless_empty(problem->region),
-                                  .age_ns = known != NULL ? 0 : problem->for_ns,
+                                  .age_ns = has_own_start ? 0 : problem->for_ns,
                                   .is_failing = is_failing,
                                   .moving_helps = problem->moving_helps,
                                   .is_any_failing = is_failing || does_another_fail(model, NULL)};

@@ -53,7 +53,7 @@ void review_take_harm(struct review *review, const struct model *model, const st
 {
     struct review_problem *known = find_open(review, harm);
     if (known != NULL) { /* it is over, or goes on as a worse one */
-        known->end = instant_before(now, harm->age_ns);
+        known->end = instant_before(now, harm->is_over ? harm->age_ns : 0);
     }
     review_follow_harm(review, model, harm, now);
     if (!harm->is_over && review->watch->open != NULL) {

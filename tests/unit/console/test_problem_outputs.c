@@ -12,6 +12,7 @@
 #include "core/problems/search.h"
 #include "farshore/core/advice/advice.h"
 #include "farshore/core/events/handover.h"
+#include "farshore/core/problems/harms.h"
 #include "farshore/report/status.h"
 #include "farshore/ui/ui.h"
 #include "farshore/webhooks/tracker.h"
@@ -279,6 +280,35 @@ static void a_problem_that_comes_and_goes_is_one_until_it_has_cleared(void **sta
     world_destroy(&world);
 }
 
+static void put_harm(void *context, const struct event *event)
+{
+    *(int64_t *)context = event->u.harm.age_ns;
+    world_put(&world, *event);
+}
+
+/* Of the failure that a warning becomes after this time. */
+static int64_t age_of_failure(int seconds)
+{
+    int64_t age_ns = -1;
+    const struct event_sink sink = {&age_ns, put_harm};
+    begin(NULL);
+    raise_problem(&problem_server_slow, SEV_WARN, HARMS_SERVICE);
+    harms_emit(world.model, &sink);
+    world_run(&world, seconds);
+    raise_problem(&problem_server_slow, SEV_CRIT, HARMS_SERVICE);
+    age_ns = -1;
+    harms_emit(world.model, &sink);
+    world_destroy(&world);
+    return age_ns;
+}
+
+static void a_failure_starts_with_its_warning_unless_that_is_old(void **state)
+{
+    (void)state;
+    assert_in_range(age_of_failure(20), 25 * NS_PER_S, 30 * NS_PER_S);
+    assert_int_equal(age_of_failure(100), 0);
+}
+
 static void only_a_warning_can_be_accepted_and_only_by_its_name(void **state)
 {
     static const struct {
@@ -342,6 +372,7 @@ int main(void)
         cmocka_unit_test(the_manual_lists_every_kind),
         cmocka_unit_test(each_sign_of_the_wallboard_follows_only_its_harm),
         cmocka_unit_test(a_problem_that_comes_and_goes_is_one_until_it_has_cleared),
+        cmocka_unit_test(a_failure_starts_with_its_warning_unless_that_is_old),
         cmocka_unit_test(only_a_warning_can_be_accepted_and_only_by_its_name),
         cmocka_unit_test(a_dead_standby_hides_only_what_harms_the_protection),
         cmocka_unit_test(a_full_list_keeps_the_worst_and_counts_the_others),
