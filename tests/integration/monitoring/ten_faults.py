@@ -43,7 +43,7 @@ RED = "38;5;203m"  # sev.crit of the default theme
 NAMED_S, MESSAGES_MOST = 30, 4
 START_ERROR_S = 7  # consumers and links are sampled every 5 s
 STREAMS = {"ORDERS": {}, "STATEMENTS": {}, "CLICKS": {"max_msgs": 300},
-           "EMAILS": {"retention": "workqueue", "max_msgs": 60, "discard": "new"}}
+           "EMAILS": {"retention": "workqueue", "max_msgs": 500, "discard": "new"}}
 CONSUMERS = {"ORDERS": "shipper", "EMAILS": "mailer"}
 # As `farshore setup logins` prints them, so that the wallboard reads the observer's state and the runs.
 MAPPINGS = {"farshore.told.run": "$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.run",
@@ -216,7 +216,8 @@ def flooding(client, subject, count, size):
 
 def dead_workers(site):
     site.workers["EMAILS"].end()
-    retry("a full queue", lambda: site.api("app", "east", "STREAM.INFO.EMAILS")["state"]["messages"] == STREAMS["EMAILS"]["max_msgs"])
+    with site.client("app", "east") as app:
+        check("the queue refuses a job", any("maximum messages" in str(app.request("emails.a", "x")) for _ in range(1000)))
     yield ["EMAILS is full", "mailer has no worker", "Writes are refused"], ["only partly served", "EMAILS is full"]
     site.workers["EMAILS"] = site.start_worker("EMAILS")
 
@@ -289,7 +290,7 @@ def frozen_server(site):
 def two_dead_servers(site):
     for name in ("east-n2", "east-n3"):
         site.stop(name)
-    yield ["4 streams in east have no leader", "accept no writes", "1/3 servers"], ["only partly served", "have no leader"]
+    yield ["4 streams in east have no leader", "accept no writes", "1/3 servers"], ["are not served", "have no leader"]
     for name in ("east-n2", "east-n3"):
         site.launch(name)
 
@@ -320,7 +321,7 @@ def play(site, fault):
     expect(f"{name}: the chat has {len(chat)} messages", len(chat) <= MESSAGES_MOST)
     print(*chat, sep="\n", flush=True)
     error_s = site.incident_start(began_at + NAMED_S - START_ERROR_S) - began_at
-    expect(f"{name}: the post-mortem starts at {error_s:+.0f} s", abs(error_s) <= START_ERROR_S, site.farshore("incidents").stdout)
+    expect(f"{name}: the post-mortem starts at {error_s:+.0f} s", abs(error_s) <= START_ERROR_S)
     if fault in OF_ONE_APPLICATION:
         expect(f"{name}: nothing was paged", not site.pages()[pages_before:], *site.pages()[pages_before:])
 
