@@ -7,7 +7,7 @@ Two equal deployments of two regions of three run the seeded applications in twi
 docs/start/setup.md. A round takes about 5 s.
 
 A delete can precede the hold, so that the mirror takes jobs. That passes only if JOBS TAKEN is raised, and `requeue` returns them all.
-With a SEED, that alarm without a lost job fails too. Without one it does not, because a starved observer raises it to be safe.
+That alarm without a lost job fails too.
 """
 import collections
 import concurrent.futures
@@ -101,8 +101,7 @@ def recover_jobs(site, without, installed):
         check(f"`requeue` returns the {len(lost)} jobs that the mirror of {queue} took", lost <= returned, (lost - returned, done.stdout))
         for twin in (without, installed):
             twin[application] = [line for line in twin[application][:-1] if not line.startswith("took ")]
-    if len(sys.argv) > 2:
-        expect("no other queue has JOBS TAKEN", alarmed_queues(site).keys() <= losing)
+    expect("no other queue has JOBS TAKEN", alarmed_queues(site).keys() <= losing)
 
 
 def compare(without, installed):
