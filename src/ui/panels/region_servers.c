@@ -34,7 +34,7 @@ size_t region_servers_count(const struct model *model, const char *region)
     return count;
 }
 
-/* "slow 3", "lame duck", "indirect": what is wrong with a server that responds. Returns the role. */
+/* "slow conns 3", "lame duck", "indirect": what is wrong with a server that responds. Returns the role. */
 static enum theme_role marks_text(const struct model *model, const struct server_view *server,
                                   char out[SEGMENT_BYTES])
 {
@@ -51,7 +51,7 @@ static enum theme_role marks_text(const struct model *model, const struct server
     }
     (void)snprintf(out, SEGMENT_BYTES, "%s%s%s%s%s%s", late_ns > 0 ? " late " : "", late,
                    server->is_lameduck ? " lame duck" : "", server->is_via_other ? " indirect" : "",
-                   has_slow ? " slow " : "", slow);
+                   has_slow ? " slow conns " : "", slow);
     return late_ns > 0 ? ROLE_WARN : ROLE_TEXT;
 }
 

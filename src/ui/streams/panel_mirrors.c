@@ -155,6 +155,16 @@ static struct folded count_folded(const struct mirror_rows *rows, const size_t *
     return folded;
 }
 
+static void put_share(struct line *line, enum theme_role role, size_t count,
+                      const struct folded *folded)
+{
+    if (count == folded->count && count > 1) {
+        line_put(line, role, "all");
+    } else {
+        line_tally(line, role, count);
+    }
+}
+
 /* "all LAST KNOWN", "77 PROMOTED, 110 REMIRRORING". Draws nothing and is false if that hides a fault. */
 static bool put_states(struct line *line, const struct folded *folded)
 {
@@ -175,11 +185,7 @@ static bool put_states(struct line *line, const struct folded *folded)
         const struct mirror_row *first = folded->of_state[i].first;
         enum theme_role role = role_of_severity(first->severity);
         line_put(line, ROLE_TEXT, i > 0 ? ", " : "");
-        if (folded->of_state[i].count == folded->count && folded->count > 1) {
-            line_put(line, role, "all");
-        } else {
-            line_tally(line, role, folded->of_state[i].count);
-        }
+        put_share(line, role, folded->of_state[i].count, folded);
         line_printf(line, role, " %s", first->state);
     }
     return true;
@@ -198,7 +204,7 @@ static void draw_fold(const struct screen *screen, const struct area *area, int 
     if (folded.trouble == 0) {
         line_put(&line, ROLE_OK, folded.count == 1 ? "OK" : "all OK");
     } else if (!put_states(&line, &folded)) {
-        line_tally(&line, ROLE_WARN, folded.trouble);
+        put_share(&line, ROLE_WARN, folded.trouble, &folded);
         line_put(&line, ROLE_WARN, folded.trouble == 1 ? " needs attention" : " need attention");
     }
     hint_add(screen, ACTION_UNFOLD, "scroll through all", hint, sizeof(hint));

@@ -115,6 +115,7 @@ void service_cells_read(const struct screen *screen, const struct mirror_row *ro
 
     segment_set(&out->writes, ROLE_NO_VALUE, 0, "-");
     out->full = out->readers = out->writes;
+    out->consumer = NULL;
     out->rate_per_s = out->bytes = (struct value){.age_ns = -1, .trust = TRUST_UNKNOWN};
     if (row->stream_index == VIEW_NO_STREAM) {
         return;
@@ -127,6 +128,7 @@ void service_cells_read(const struct screen *screen, const struct mirror_row *ro
         const struct fill_view fill = view_stream_fill(model, traffic.writer);
         const struct reader_trouble_view reader = view_stream_reader_trouble(model, traffic.writer);
         out->bytes = stream.bytes;
+        out->consumer = reader.trouble != READER_OK ? reader.consumer : NULL;
         read_full(&fill, stream.bytes.trust == TRUST_OK, &out->full);
         read_readers(&reader, &stream.consumers, &out->readers);
     }

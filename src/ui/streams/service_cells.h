@@ -11,6 +11,7 @@ struct service_cells {
     struct segment writes;  /* "ok", "REFUSED account full" */
     struct segment full;    /* "42%" */
     struct segment readers; /* "2 ok", "mailer: no worker" */
+    const char *consumer;   /* that `readers` names, or NULL */
     struct value rate_per_s, bytes;
 };
 

@@ -23,6 +23,7 @@
 #define RATE_COLS 5
 #define SIZE_COLS 9
 #define READERS_WANTED_COLS 36
+#define CONSUMER_LEAST_COLS 10
 #define WRITES_WANTED_COLS 24
 #define PROGRESS_COLS 16
 #define LAG_COLS 6
@@ -176,7 +177,10 @@ static int clamp(int value, int least, int most)
 /* The width of a column with its gap, if one of its cells shows trouble. */
 static int trouble_cols(const struct column *column)
 {
-    return column->rank <= RANK_TROUBLE ? column->least + GAP : 0;
+    int head_cols = (int)strlen(column->head);
+    int cols = column->least > head_cols ? column->least : head_cols;
+
+    return column->rank <= RANK_TROUBLE ? cols + GAP : 0;
 }
 
 /* A name needs all the width that the state, the lag and any trouble leave, the stream's first. */
@@ -336,6 +340,23 @@ static void draw_cell(const struct line *line, const struct column *column,
                 is_long && cell->brief[0] != '\0' ? cell->brief : cell->text);
 }
 
+/* A consumer's name is shortened before it is left out. */
+static void draw_readers(const struct line *line, const struct column *column,
+                         const struct service_cells *cells)
+{
+    int name_cols = column->cols - (int)strlen(cells->readers.brief) - (int)strlen(": ");
+    char name[NAME_FIT_BYTES];
+
+    if (cells->consumer == NULL || name_cols < CONSUMER_LEAST_COLS) {
+        draw_cell(line, column, &cells->readers);
+        return;
+    }
+    struct line cell = column_cell(line, column);
+    line_put(&cell, cells->readers.role,
+             name_in_cols(&line->area, cells->consumer, NULL, name_cols, name));
+    line_printf(&cell, cells->readers.role, ": %s", cells->readers.brief);
+}
+
 static void draw_service(const struct table *table, const struct line *line,
                          const struct mirror_row *row)
 {
@@ -347,7 +368,7 @@ static void draw_service(const struct table *table, const struct line *line,
     column_value(line, &at[COL_RATE], FORM_SHORT, &cells.rate_per_s);
     column_value(line, &at[COL_SIZE], FORM_BYTES, &cells.bytes);
     draw_cell(line, &at[COL_FULL], &cells.full);
-    draw_cell(line, &at[COL_READERS], &cells.readers);
+    draw_readers(line, &at[COL_READERS], &cells);
 }
 
 static void draw_row(const struct table *table, const struct area *area, int y, size_t position)

@@ -174,7 +174,7 @@ bool row_facts_each(const struct model *model, struct mirror_rows *rows, row_fac
         if (facts.is_listed) {
             facts.traffic = view_stream_traffic(model, i);
             facts.writes = view_stream_writes(model, facts.traffic.writer).state;
-            facts.readers = view_stream_reader_trouble(model, facts.traffic.writer).trouble;
+            facts.readers = view_stream_reader_trouble(model, facts.traffic.writer);
             visit(context, &facts);
         }
     }

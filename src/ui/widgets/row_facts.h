@@ -32,7 +32,7 @@ struct row_facts {
     } fate;
     struct stream_traffic_view traffic;
     enum stream_writes writes;
-    enum reader_trouble readers;
+    struct reader_trouble_view readers;
     struct row_copy copy;
     uint32_t copies;
     bool has_lagging_copy; /* another one, in the state below */

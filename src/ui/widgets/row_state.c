@@ -200,10 +200,10 @@ static enum rank rank_of_service(const struct row_facts *facts)
     if (facts->writes >= WRITES_FAILING) {
         return RANK_REFUSES;
     }
-    if (facts->writes == WRITES_SLOW || facts->readers > READER_BEHIND) {
+    if (facts->writes == WRITES_SLOW || facts->readers.trouble > READER_BEHIND) {
         return RANK_HURTS;
     }
-    return facts->readers == READER_BEHIND ? RANK_BACKLOG : RANK_HEALTHY;
+    return facts->readers.trouble == READER_BEHIND ? RANK_BACKLOG : RANK_HEALTHY;
 }
 
 static int64_t key_of(const struct row_facts *facts, enum rank rank, enum ui_sort sort)
@@ -218,8 +218,9 @@ static int64_t key_of(const struct row_facts *facts, enum rank rank, enum ui_sor
     if (rank < RANK_UNPROTECTED && rank != RANK_REFUSES && rank != RANK_HURTS) {
         return facts->stream.loss_key;
     }
-    /* Streams with similar peaks stay in the order of their names, so that rows seldom move. */
-    for (int64_t peak = facts->traffic.peak_per_s; peak > 0; peak /= 2) {
+    /* Streams with similar figures stay in the order of their names, so that rows seldom move. */
+    int64_t figure = rank == RANK_BACKLOG ? facts->readers.count : facts->traffic.peak_per_s;
+    for (; figure > 0; figure /= 2) {
         doublings++;
     }
     return doublings;

@@ -221,10 +221,30 @@ static void the_verbs_of_a_healthy_day_have_forms(void **state)
     shoot_plan("form-failover-blocked", VERB_FAILOVER);
 }
 
+static void expect_at_every_width(const char *wanted)
+{
+    struct ui *ui = NULL;
+
+    assert_int_equal(ui_create(&(struct ui_options){.has_one_model = true}, &ui, NULL), ST_OK);
+    for (int cols = 80; cols <= 130; cols++) {
+        struct strbuf text;
+        ui_resize(ui, cols, 24);
+        (void)ui_draw(ui, world->model);
+        strbuf_init(&text, alloc_heap());
+        ui_dump(ui, &text);
+        if (strstr(text.text, wanted) == NULL) {
+            fail_msg("%d columns lack \"%s\"", cols, wanted);
+        }
+        strbuf_destroy(&text);
+    }
+    ui_destroy(ui);
+}
+
 static void the_outage_has_its_screens(void **state)
 {
     (void)state;
     large_kill(world);
+    expect_at_every_width("AT RISK");
     shoot("main-dead", "", NULL);
     shoot("page-evidence-dead", "e", NULL);
     shoot("page-streams-dead", "S", NULL);

@@ -260,7 +260,7 @@ static void a_full_account_leaves_no_row_ok_and_its_popup_says_what_to_do(void *
     EXPECT("PROBLEMS", "account APP is full", ">CLICKS REFUSED account full",
            "YEAR11 REFUSED account full");
     show(80, 24, "");
-    EXPECT(">CLICKS REFUSED", " more, ", "need attention");
+    EXPECT(">CLICKS REFUSED", " more, all need attention");
     assert_null(strstr(shown, "all OK"));
     show(120, 36, "\t\t\r");
     EXPECT("problem account APP is full", "moving helps no", "what to do");
