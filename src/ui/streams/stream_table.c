@@ -371,6 +371,15 @@ static void draw_service(const struct table *table, const struct line *line,
     draw_readers(line, &at[COL_READERS], &cells);
 }
 
+/* The selection swaps the colours, which would turn the bars upside down, so it leaves them out. */
+static struct line spark_cell(const struct line *line, const struct column *column)
+{
+    struct line cell = column_cell(line, column);
+
+    line_mark(&cell, 0);
+    return cell;
+}
+
 static void draw_row(const struct table *table, const struct area *area, int y, size_t position)
 {
     const struct screen *screen = table->screen;
@@ -398,11 +407,10 @@ static void draw_row(const struct table *table, const struct area *area, int y, 
     column_text(&line, &at[COL_PROGRESS], role, text);
     draw_numbers(table, &line, &view);
     if (read_lag(screen, row, &trend)) {
-        struct line cell = column_cell(&line, &at[COL_SPARK]);
-        /* The selection makes a severity the background, which would turn the bars upside down. */
-        line_spark(&cell, line.marks != 0 ? ROLE_SPARK : row_spark_role(&view), at[COL_SPARK].cols,
-                   &trend.lag, &trend, table->scale);
-        cell = column_cell(&line, &at[COL_RATE_SPARK]);
+        struct line cell = spark_cell(&line, &at[COL_SPARK]);
+        line_spark(&cell, row_spark_role(&view), at[COL_SPARK].cols, &trend.lag, &trend,
+                   table->scale);
+        cell = spark_cell(&line, &at[COL_RATE_SPARK]);
         line_spark(&cell, ROLE_SPARK, at[COL_RATE_SPARK].cols, &trend.writes, &trend,
                    spark_scale(2 * spark_peak(&trend.writes)));
     }

@@ -205,7 +205,7 @@ static void table_names_origins_stores_and_losses_worst_first(void **state)
     shoot("behind-detail", "jj\r");
 }
 
-static void bars_of_the_selected_row_take_no_severity(void **state)
+static void bars_of_the_selected_row_are_drawn_like_the_others(void **state)
 {
     int bars[2] = {0, 0};
 
@@ -215,12 +215,14 @@ static void bars_of_the_selected_row_take_no_severity(void **state)
         struct ui *ui = open_ui(120, 36, false, is_selected ? "jj" : "");
         for (int x = 0; x < 120; x++) {
             int y = ui->layout.panels[PANEL_MIRRORS].y + 4;
-            bars[is_selected] += grid_cell(&ui->grid, x, y)->role == ROLE_SPARK ? 1 : 0;
+            const struct cell *cell = grid_cell(&ui->grid, x, y);
+            bool is_bar = strncmp(cell->text, "\xe2\x96", 2) == 0; /* U+2580 to U+25BF */
+            bars[is_selected] += is_bar && cell->role == ROLE_WARN && cell->marks == 0 ? 1 : 0;
         }
         ui_destroy(ui);
     }
-    assert_int_equal(bars[0], 0);
-    assert_true(bars[1] >= 6);
+    assert_true(bars[0] >= 6);
+    assert_int_equal(bars[1], bars[0]);
 }
 
 static void a_caught_up_stream_is_flat_and_has_no_warning_colour(void **state)
@@ -515,7 +517,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(table_names_origins_stores_and_losses_worst_first),
-        TEST(bars_of_the_selected_row_take_no_severity),
+        TEST(bars_of_the_selected_row_are_drawn_like_the_others),
         TEST(a_caught_up_stream_is_flat_and_has_no_warning_colour),
         TEST(zero_lag_and_no_data_look_different_also_in_ascii),
         TEST(the_minute_before_a_death_stays_on_the_screen),
