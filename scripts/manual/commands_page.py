@@ -32,7 +32,7 @@ def options(entries: list[Option], shared: Sequence[Option] = ()) -> Iterator[st
 
 def rows_table(rows: list[tuple[str, str]], verbs: set[str]) -> str:
     if all(term.isdigit() for term, _ in rows):
-        return table(("exit code", "meaning"), ((term, inline(text)) for term, text in rows))
+        return table(("exit code", "meaning"), ((term, inline(text)) for term, text in rows if text != "usage error"))
     if all(term in verbs for term, _ in rows):
         return table(("verb", "what it does"), ((f"`{term}`", inline(text)) for term, text in rows))
     if all(term.startswith("~/") for term, _ in rows):
@@ -75,7 +75,8 @@ def command(topic: Topic, texts: Help) -> Iterator[str]:
         about = about.rstrip().rpartition("\n\n")[2]  # without the list of verbs
     yield f"### farshore {topic.name}"
     yield topic.summary
-    yield code(topic.usage + " [OPTIONS]", "text")
+    if topic.usage != f"farshore {topic.name}":
+        yield code(topic.usage + " [OPTIONS]", "text")
     yield from tables(about)
     if topic.name == "run":
         planned = next(other.options for other in texts.commands if other.name == "plan")

@@ -8,8 +8,7 @@ from .sources import STRING
 
 Binding = tuple[str, str, str]  # the table, the key and the action
 
-TABLES = {"main": "On the main page", "generic": "Everywhere", "replay": "In a replay, and while looking back", "page": "On other pages",
-          "popup": "In popups", "prompt": "While typing after : or /"}
+TABLES = {"main": "On the main page", "generic": "Everywhere", "replay": "In a replay, and while looking back"}
 NOTES = {"main": "The keys for `filter` and `sort` work on every list, and those for `arm` and the forms on every page.\n"
                  "A key such as `X` only opens a form, and changes nothing.",
          "generic": "These apply unless the open page, popup or prompt has its own use for the key.",
@@ -69,7 +68,8 @@ def blocks() -> Iterator[str]:
                 **{action: text for action, text in helps.items() if action not in has_key}}
     yield table(("command", "what it does"), ((f"`:{name}`", inline(text)) for name, text in commands.items()))
     yield "## Other keymaps"
-    yield paragraph("""`--keymap vim` and `--keymap emacs` add the keys of [vim.keys](../../keymaps/vim.keys) or
+    yield paragraph("""[default.keys](../../keymaps/default.keys) also has the keys of pages, popups and the prompt.
+                    `--keymap vim` and `--keymap emacs` add the keys of [vim.keys](../../keymaps/vim.keys) or
                     [emacs.keys](../../keymaps/emacs.keys) to the defaults, and replace a default that has the same key.""")
 
 

@@ -119,9 +119,9 @@ def step_rows(headers: str, constants: dict[str, str]) -> Iterator[tuple[str, ..
 def guard_rows(constants: dict[str, str]) -> list[tuple[str, ...]]:
     rows = []
     for file, text in files("src/core/guards/**/*.c").items():
-        for name, members in sources.members(sources.read(file), "guard").items():
+        for name in sources.members(sources.read(file), "guard"):
             guard = re.search(rf"guard {name} = \{{\s*\.id = (\S+),", text)[1]
-            rows.append((constants.get(guard, guard).strip('"'), markdown.inline(members["title"]), f"`{name}`", f"`{file}`"))
+            rows.append((constants.get(guard, guard).strip('"'), f"`{file}`"))
     return sorted(rows, key=lambda row: int(row[0].removeprefix("G")))
 
 
@@ -131,4 +131,4 @@ def page() -> str:
     return markdown.page("Index of steps and guards", "the sources of the planners, the steps and the guards", (
         paragraph(INTRODUCTION),
         "## Steps", paragraph(STEPS), table(("id", "kind", "stored as", "planner", "executor"), step_rows(headers, constants)),
-        "## Guards", table(("id", "title", "descriptor", "file"), guard_rows(constants))))
+        "## Guards", table(("id", "file"), guard_rows(constants))))
