@@ -28,6 +28,21 @@ static bool is_member_in(const struct model *model, uint32_t server, uint32_t re
            (row->has_jetstream || row->is_disabled || judge_is_member(model, server) == TRI_YES);
 }
 
+/* One late server may only be slow. If most are late, they have just died or been cut off. */
+static bool is_lost(const struct model *model, const struct server_row *server)
+{
+    if (server->state != SERVER_STALE) {
+        return server_is_silent(server);
+    }
+    uint32_t members = 0, up = 0;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        bool is_member = is_member_in(model, i, server->region);
+        members += is_member ? 1 : 0;
+        up += is_member && model->servers[i].state == SERVER_UP ? 1 : 0;
+    }
+    return 2 * up <= members;
+}
+
 /* row->raft has a "STATE:NAME" for each member. */
 static bool has_replica_on(const struct stream_row *row, const char *server)
 {
@@ -54,7 +69,7 @@ struct origin_quorum origin_quorum_of(const struct model *model, const struct st
         if (!is_member_in(model, i, origin->region)) {
             continue;
         }
-        if (server_is_silent(server)) {
+        if (is_lost(model, server)) {
             silent_servers++;
         } else if (!are_members_known || has_replica_on(origin, server->name)) {
             responding++;
@@ -121,7 +136,7 @@ int64_t servers_silent_ns(const struct model *model, uint32_t region)
     view_observer(model, &observer);
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *server = &model->servers[i];
-        if (is_member_in(model, i, region) && server_is_silent(server)) {
+        if (is_member_in(model, i, region) && is_lost(model, server)) {
             least_ns =
                 wide_least(least_ns, silence_of(model, server, observer.state == OBSERVER_ALIVE));
         }

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "core/health/origin_quorum.h"
 #include "farshore/core/advice/view_ways.h"
 #include "support/core/sick_world.h"
 
@@ -77,6 +78,17 @@ static void two_dead_servers_are_evacuated_after_the_hold(void **state)
                                      "rg1: stream ORDERS in rg1 has no leader");
 }
 
+/* For their first 10 s they are only STALE, like a slow one. */
+static void the_hold_begins_when_most_servers_fall_silent(void **state)
+{
+    (void)state;
+    world_settings(&world, NS_PER_S, 60 * NS_PER_S);
+    pass(60);
+    lose_two_servers(5);
+    assert_true(origin_quorum_of(world.model, &world.model->streams[0]).may_be_cut_off);
+    assert_in_range(servers_hold_left_ns(world.model, 0, false), 54 * NS_PER_S, 56 * NS_PER_S);
+}
+
 static void no_evacuation_leads_to_a_mirror_without_a_leader(void **state)
 {
     (void)state;
@@ -125,6 +137,7 @@ int main(void)
         ONE(a_slow_follower_only_needs_a_repair),
         ONE(a_leader_without_a_successor_is_not_relieved),
         ONE(two_dead_servers_are_evacuated_after_the_hold),
+        ONE(the_hold_begins_when_most_servers_fall_silent),
         ONE(no_evacuation_leads_to_a_mirror_without_a_leader),
         ONE(with_a_majority_of_servers_the_repair_comes_first),
         ONE(no_move_helps_a_full_stream),
