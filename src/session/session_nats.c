@@ -147,6 +147,8 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
                                         .tags = tags,
                                         .is_across_domains = config_is_across_domains(config),
                                         .lists_clients = lists_clients(env),
+                                        .polls_expiry = lists_clients(env) ||
+                                                        strcmp(env->options->mode, "status") == 0,
                                         .saves_positions = env->options->is_observer,
                                         .polls_watchers = true,
                                         .region_count = config->regions.count};

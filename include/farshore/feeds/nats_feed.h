@@ -50,6 +50,7 @@ struct nats_feed_options {
         *tags; /* in a stretch cluster: the server tag of each region; else NULL or NULLs */
     bool is_across_domains; /* then only their configs show that streams have two writers */
     bool lists_clients;     /* count the configured regions' clients, as EVT_CLIENT */
+    bool polls_expiry;      /* of the JWTs of the accounts that have streams */
     bool saves_positions;   /* sample the consumers as often as an observer saves them */
     bool polls_watchers;    /* every 10 s, as EVT_WATCHER */
     size_t region_count;

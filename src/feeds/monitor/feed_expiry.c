@@ -65,7 +65,7 @@ static void poll_before(struct nats_feed *feed, const struct evt_account_expiry 
 void feed_expiry_note_event(struct nats_feed *feed, const struct event *event)
 {
     if (event->type == EVT_STREAM_CONFIG && event->u.stream_config.account_key != NULL &&
-        feed->lists_clients) {
+        feed->polls_expiry) {
         add_account(feed, &event->u.stream_config);
     } else if (event->type == EVT_ACCOUNT_EXPIRY && event->u.account_expiry.expires_at_ns != 0) {
         poll_before(feed, &event->u.account_expiry);

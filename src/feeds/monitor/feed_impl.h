@@ -198,7 +198,7 @@ struct nats_feed {
     unsigned note_count;
     struct feed_connections *connections; /* NULL before their first poll; partly shared */
 
-    bool lists_clients, polls_watchers;
+    bool lists_clients, polls_expiry, polls_watchers;
     int64_t hurry_until_ns, clients_denied_until_ns, edges_denied_until_ns; /* 0 never */
 
     pthread_mutex_t clients_mutex;        /* its own, because counting a page takes milliseconds */

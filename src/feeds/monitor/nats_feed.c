@@ -371,6 +371,7 @@ enum fs_status nats_feed_open(struct nats_feed **out, const struct nats_feed_opt
     feed->consumers = options->consumers;
     feed->saves_positions = options->saves_positions;
     feed->lists_clients = options->lists_clients;
+    feed->polls_expiry = options->polls_expiry;
     feed->polls_watchers = options->polls_watchers;
     if (feed->interval_ns < LEAST_INTERVAL_NS) {
         feed->interval_ns = LEAST_INTERVAL_NS;
