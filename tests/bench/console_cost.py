@@ -23,7 +23,7 @@ from servers import server_path  # noqa: E402
 from terminal import Terminal  # noqa: E402
 
 MIRRORS = 40
-SHARE_OF_NATS_TOP = 1 / 8
+SHARE_OF_NATS_TOP = 1 / 10
 THREADS = 16
 PRIVATE_MIB = 8
 RECORDING_MIB_AN_HOUR = 2
