@@ -149,8 +149,13 @@ static enum fs_status check_limits(const char *text, size_t length,
                                    struct config_problems *problems, bool *is_yaml)
 {
     struct limits limits = {.problems = problems, .status = ST_OK};
-    enum fs_status status = yaml_scan(text, length, CONFIG_MAX_ANCHORS, check_step, &limits, NULL);
+    struct err err = {.status = ST_OK};
+    enum fs_status status = yaml_scan(text, length, CONFIG_MAX_ANCHORS, check_step, &limits, &err);
     *is_yaml = status == ST_OK;
+    if (status == ST_FULL) {
+        config_problem_add(problems, CONFIG_ERROR, (struct config_place){1, 1}, "%s", err.text);
+        return ST_INVALID;
+    }
     return status == ST_NO_MEMORY ? status : limits.status;
 }
 

@@ -10,6 +10,7 @@
 #include "farshore/base/err.h"
 
 #define YAML_SCAN_MAX_DEPTH 32
+#define YAML_SCAN_MAX_TAGS 256
 
 enum yaml_fault {
     YAML_FINE,
@@ -37,7 +38,7 @@ struct yaml_step {
 /* Returns false to stop. A fault, or a collection that is too deep, stops the scan in any case. */
 typedef bool yaml_visitor(void *context, const struct yaml_step *step);
 
-/* Scalars and libyaml's buffers are wiped. Returns ST_OK, ST_NO_MEMORY or ST_INVALID (syntax). */
+/* Scalars and libyaml's buffers are wiped. Returns ST_OK, ST_NO_MEMORY, ST_INVALID (syntax) or ST_FULL (tags). */
 enum fs_status yaml_scan(const char *text, size_t length, size_t max_anchors, yaml_visitor *visit,
                          void *context, struct err *err);
 

@@ -101,7 +101,7 @@ enum fs_status kube_yaml_to_json(const char *text, size_t length, struct strbuf 
     struct converter converter = {.out = out};
     enum fs_status status = yaml_scan(text, length, MAX_ANCHORS, convert_step, &converter, err);
     if (status != ST_OK) {
-        return status;
+        return status == ST_FULL ? ST_INVALID : status;
     }
     if (converter.problem != NULL) {
         return err_set(err, ST_INVALID, "line %zu: %s", converter.line, converter.problem);

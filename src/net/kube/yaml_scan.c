@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define TAG_DIRECTIVE "%TAG"
+
 struct level {
     struct yaml_anchor *anchor;
     size_t bytes, count; /* of its nodes so far; keys count too */
@@ -97,11 +99,25 @@ static enum fs_status report_syntax(const yaml_parser_t *parser, struct err *err
                    parser->problem);
 }
 
+/* libyaml compares each of these directives with all before it, and reports no event meanwhile. */
+static size_t count_tag_directives(const char *text, size_t length)
+{
+    size_t count = 0;
+    for (size_t at = 0; at + strlen(TAG_DIRECTIVE) <= length; at++) {
+        count += text[at] == '%' && memcmp(text + at, TAG_DIRECTIVE, strlen(TAG_DIRECTIVE)) == 0;
+    }
+    return count;
+}
+
 enum fs_status yaml_scan(const char *text, size_t length, size_t max_anchors, yaml_visitor *visit,
                          void *context, struct err *err)
 {
     enum fs_status status = ST_OK;
     yaml_parser_t parser;
+    if (count_tag_directives(text, length) > YAML_SCAN_MAX_TAGS) {
+        return err_set(err, ST_FULL, "the file has more %%TAG directives than the limit of %d",
+                       YAML_SCAN_MAX_TAGS);
+    }
     struct scan *scan = calloc(1, sizeof(*scan) + max_anchors * sizeof(scan->anchors[0]));
     if (scan == NULL || !yaml_parser_initialize(&parser)) {
         free(scan);

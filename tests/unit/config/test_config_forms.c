@@ -319,6 +319,7 @@ static void each_limit_is_named(void **state)
                  "aliases expand to more than the limit of 1048576 bytes");
     assert_limit("x-@: &a@ [*a#]\n", 32, "nested deeper than 32 levels");
     assert_limit("x-@: &a@ x\n", 256, "anchors (&name) than the limit of 256");
+    assert_limit("%TAG !t@! t\n", 257, "%TAG directives than the limit of 256");
     assert_limit("x-@: 0123456789\n", 60000, "larger than the limit of 1048576 bytes");
 
     struct strbuf text;
