@@ -302,7 +302,8 @@ static enum fs_status set_up(struct player *player, struct err *err)
     player->text_left = PLAYER_TEXT_BYTES;
     enum fs_status status = part_enter(player, 0, false, &aim, err);
     if (status == ST_END) {
-        return recording->slots[recording->count - 1].frame.is_open
+        return recording->slots[recording->count - 1].frame.is_open &&
+                       recording_is_written(recording)
                    ? err_set(err, ST_AGAIN, "the recording has just started and has no events yet")
                    : err_set(err, ST_CORRUPT, "the recording has no readable events");
     }

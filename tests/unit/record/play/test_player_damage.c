@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <zstd.h>
 
 #include "farshore/base/duration.h"
@@ -242,11 +243,28 @@ static void what_has_no_event_yet_is_said_so(void **state)
     struct err err = {.status = ST_OK};
     file_write(path, bytes, 1000); /* within the first compressed block */
     enum fs_status status = player_open(path, &player, &err);
-    assert_true(status == ST_AGAIN || status == ST_INVALID);
+    assert_true(status == ST_CORRUPT || status == ST_INVALID);
     assert_null(player);
     file_write(path, "no recording", 12);
     assert_int_equal(player_open(path, &player, NULL), ST_INVALID);
     assert_int_equal(player_open("/nowhere/x.frec", &player, NULL), ST_IO);
+}
+
+static void only_a_recording_that_is_being_written_has_just_started(void **state)
+{
+    static const char head[] = "{\"type\":\"frame\",\"format\":1,\"number\":0,\"first_seq\":1}\n";
+    const size_t length = sizeof(head) - 1;
+    /* An open zstd frame with one raw block. */
+    uint8_t frame[128] = {
+        0x28, 0xb5, 0x2f, 0xfd, 0, 0x58, (uint8_t)(length << 3), (uint8_t)(length >> 5)};
+    (void)state;
+    memcpy(frame + 9, head, length);
+    file_write(path, (const char *)frame, 9 + length);
+    assert_int_equal(player_open(path, &player, NULL), ST_CORRUPT);
+    FILE *recorder = fopen(path, "r");
+    assert_int_equal(flock(fileno(recorder), LOCK_EX), 0);
+    assert_int_equal(player_open(path, &player, NULL), ST_AGAIN);
+    assert_int_equal(fclose(recorder), 0);
 }
 
 #define ONE(test) cmocka_unit_test_setup_teardown(test, begin, end)
@@ -254,10 +272,14 @@ static void what_has_no_event_yet_is_said_so(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        ONE(a_whole_file_has_no_gap),          ONE(a_torn_tail_costs_only_itself),
-        ONE(a_missing_middle_is_stepped_over), ONE(a_lost_begin_leaves_the_rest),
-        ONE(flipped_bits_cost_what_they_hide), ONE(a_state_that_was_changed_is_none),
+        ONE(a_whole_file_has_no_gap),
+        ONE(a_torn_tail_costs_only_itself),
+        ONE(a_missing_middle_is_stepped_over),
+        ONE(a_lost_begin_leaves_the_rest),
+        ONE(flipped_bits_cost_what_they_hide),
+        ONE(a_state_that_was_changed_is_none),
         ONE(what_has_no_event_yet_is_said_so),
+        ONE(only_a_recording_that_is_being_written_has_just_started),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
