@@ -10,6 +10,7 @@
  * See:   docs/develop/stored-formats.md "Journal"
  */
 #include <errno.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -21,6 +22,7 @@
 #include "journal_text.h"
 
 #define BYTES_MOST ((size_t)256 << 20)
+#define LINE_BYTES_MOST ((size_t)64 << 20) /* the first line has the whole plan */
 #define STEPS_MOST 100000
 #define OPEN_MOST 1024 /* an answer this many requests late is ignored */
 
@@ -358,12 +360,32 @@ enum fs_status journal_parse(const char *text, size_t length, struct journal_sta
     return ST_OK;
 }
 
+/* This takes no memory, whatever the file holds. */
+static bool has_long_line(const char *path)
+{
+    size_t length = 0;
+    FILE *file = fopen(path, "re");
+    if (file == NULL) {
+        return false;
+    }
+    for (int byte = 0; length <= LINE_BYTES_MOST && (byte = getc_unlocked(file)) != EOF;) {
+        length = byte == '\n' ? 0 : length + 1;
+    }
+    (void)fclose(file);
+    return length > LINE_BYTES_MOST;
+}
+
 enum fs_status journal_read(const char *path, struct journal_state **out, struct err *err)
 {
     struct stat info;
     struct strbuf text;
+    size_t bytes = stat(path, &info) == 0 ? (size_t)info.st_size : 0;
+    bool is_too_large = bytes > BYTES_MOST;
+    if (!is_too_large && bytes > LINE_BYTES_MOST && has_long_line(path)) {
+        return err_set(err, ST_NO_MEMORY, "journal %s: a line is longer than the limit of %zu MiB",
+                       path, LINE_BYTES_MOST >> 20);
+    }
     strbuf_init(&text, alloc_heap());
-    bool is_too_large = stat(path, &info) == 0 && info.st_size > (off_t)BYTES_MOST;
     enum fs_status status =
         is_too_large ? ST_FULL : file_read(path, FILE_ANY, BYTES_MOST, &text, NULL);
     if (status == ST_OK) {

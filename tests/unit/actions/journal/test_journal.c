@@ -436,9 +436,55 @@ static void the_lines_of_a_process_that_lost_its_lock_do_not_count(void **state)
     strbuf_destroy(&resumed);
 }
 
+static void a_line_beyond_the_limit_is_refused(void **state)
+{
+    char path[128], *text = NULL;
+    struct journal_state *logged = NULL;
+    struct err err = {0};
+    (void)state;
+    size_t length = write_file(&text);
+    free(text);
+    path_of(path, sizeof(path));
+    assert_int_equal(truncate(path, (off_t)length + (64 << 20)), 0);
+    assert_int_equal(journal_read(path, &logged, NULL), ST_OK);
+    assert_int_equal(logged->torn_bytes, 64 << 20);
+    journal_state_free(logged);
+    assert_int_equal(truncate(path, (off_t)length + (64 << 20) + 1), 0);
+    assert_int_equal(journal_read(path, &logged, &err), ST_NO_MEMORY);
+    assert_non_null(strstr(err.text, "a line is longer than the limit of 64 MiB"));
+}
+
+static void a_sealed_line_that_is_nested_too_deeply_breaks_the_journal(void **state)
+{
+    char chain[JOURNAL_HASH_BYTES], *text = NULL;
+    struct journal_state *whole = NULL, *broken = NULL;
+    struct strbuf file;
+    (void)state;
+    size_t length = write_file(&text);
+    assert_int_equal(journal_parse(text, length, &whole, NULL), ST_OK);
+    strbuf_init(&file, alloc_heap());
+    strbuf_put_bytes(&file, text, length);
+    strbuf_put(&file, "{\"x\":");
+    for (int i = 0; i < 200; i++) {
+        strbuf_put_char(&file, i < 100 ? '[' : ']');
+    }
+    assert_true(journal_hash(whole->chain, file.text + length, file.length - length, chain));
+    STRBUF_PUT(&file, JOURNAL_SEAL, chain, "\"}\n");
+    assert_int_equal(journal_parse(file.text, file.length, &broken, NULL), ST_OK);
+    assert_int_equal(broken->broken_line, whole->lines + 1);
+    journal_state_free(whole);
+    journal_state_free(broken);
+    strbuf_destroy(&file);
+    free(text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup_teardown(a_line_beyond_the_limit_is_refused, make_folder,
+                                        drop_folder),
+        cmocka_unit_test_setup_teardown(a_sealed_line_that_is_nested_too_deeply_breaks_the_journal,
+                                        make_folder, drop_folder),
         cmocka_unit_test_setup_teardown(a_copy_is_whole_however_it_was_cut_and_repeated,
                                         make_folder, drop_folder),
         cmocka_unit_test_setup_teardown(the_lines_of_a_process_that_lost_its_lock_do_not_count,
