@@ -18,8 +18,10 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/login_refusal.h"
+#include "farshore/core/util/wide.h"
 
-#define RETRY_NS (300 * NS_PER_MS) /* between two requests about one connection */
+#define RETRY_NS (300 * NS_PER_MS)     /* between two requests about one connection */
+#define RETRY_EACH_NS (10 * NS_PER_MS) /* or so long for each connection, if that is more */
 /* api_accounts() waits this long to connect, and again for a reply */
 #define IDENTIFY_TIMEOUT_NS (5 * NS_PER_S)
 #define FIRST_CONNECT_NS (2 * NS_PER_S) /* one-time wait for a connection's first attempt */
@@ -90,7 +92,7 @@ static void send_connz(struct api_pool *pool, struct api_link *link)
     strbuf_destroy(&body);
 }
 
-/* Send the requests that are due. */
+/* Send the requests that are due. Every server answers a CONNZ, so many logins repeat theirs less often. */
 static void identify(struct api_pool *pool)
 {
     for (size_t i = 0; i < pool->link_count; i++) {
@@ -106,7 +108,7 @@ static void identify(struct api_pool *pool)
             identity->search = ++pool->last_search;
             identity->first_ns = now_ns;
         }
-        identity->due_ns = now_ns + RETRY_NS;
+        identity->due_ns = now_ns + wide_later(RETRY_NS, (int64_t)pool->link_count * RETRY_EACH_NS);
         identity->was_looked_up = !is_first;
         if (!identity->is_denied) {
             send_identity_request(pool, link, (struct identity_tag){link, identity->search},

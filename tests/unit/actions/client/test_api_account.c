@@ -15,6 +15,7 @@
 #include "support/cmocka_all.h"
 
 #define CONNECTIONS 3 /* two of applications, then one of the system account */
+#define MANY 200
 
 struct nats_conn {
     struct nats_conn_handler handler;
@@ -23,9 +24,9 @@ struct nats_conn {
     unsigned requests;
 };
 
-static struct nats_conn conns[CONNECTIONS];
-static size_t opened;
-static int64_t now_ns;
+static struct nats_conn conns[MANY];
+static size_t opened, questions;
+static int64_t now_ns, step_ns = NS_PER_MS;
 static bool is_edge_first; /* a leaf node answers USER.INFO before the connection's server */
 
 static void reconnect(struct nats_conn *conn)
@@ -46,7 +47,7 @@ enum fs_status __wrap_nats_conn_close(struct nats_conn *conn, int wait_ms);
 
 int64_t __wrap_clock_mono_ns(void)
 {
-    now_ns += NS_PER_MS;
+    now_ns += step_ns;
     return now_ns;
 }
 
@@ -75,6 +76,7 @@ enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn, const struct nat
                        "{\"cid\":1,\"account\":\"%s\"},{\"cid\":2,\"account\":\"%s\"}]}}",
                        conns[0].key, conns[1].key);
     }
+    questions += is_question ? 1 : 0;
     conn->requests += is_question ? 0 : 1;
     if (!is_question || conn->answers) {
         const struct nats_message answer = {
@@ -197,6 +199,30 @@ static void the_second_login_never_stands_in_for_a_first_that_failed(void **stat
     api_close(api);
 }
 
+static void hundreds_of_logins_do_not_flood_a_slow_server(void **state)
+{
+    static struct api_login logins[MANY];
+    const char *url = "nats://x";
+    const struct api_options options = {"o", "r", logins, MANY, false};
+    struct api_accounts accounts;
+    struct api *api = NULL;
+    (void)state;
+    for (size_t i = 0; i < MANY; i++) {
+        logins[i] = (struct api_login){.region = "rg2", .urls = &url, .url_count = 1};
+        conns[i] = (struct nats_conn){.answers = false};
+    }
+    logins[MANY - 1].use = API_USE_LOOKUP;
+    opened = questions = 0;
+    now_ns = 0;
+    step_ns = NS_PER_MS / 100;
+    assert_int_equal(api_open(&api, &options, NULL), ST_OK);
+    api_accounts(api, "rg2", &accounts);
+    step_ns = NS_PER_MS;
+    assert_in_range(questions, 3 * (MANY - 1), 5 * MANY);
+    strbuf_destroy(&accounts.keys);
+    api_close(api);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -206,6 +232,7 @@ int main(void)
         cmocka_unit_test(the_answer_of_a_leaf_node_confirms_no_account),
         cmocka_unit_test(the_account_is_confirmed_again_after_a_reconnect),
         cmocka_unit_test(the_second_login_never_stands_in_for_a_first_that_failed),
+        cmocka_unit_test(hundreds_of_logins_do_not_flood_a_slow_server),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
