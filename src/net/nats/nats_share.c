@@ -15,7 +15,8 @@
 
 #include "farshore/base/text.h"
 
-#define MEMBERS 8 /* that may ever join one connection; the next one opens another */
+#define MEMBERS 8        /* that may ever join one connection; the next one opens another */
+#define GATHERING_MOST 8 /* connections; with more, each has too few probes to be worth a thread */
 #define FIRST_LETTER 'a'
 #define CONNECTION_NAME "farshore feeds"
 #define INBOX_MSGS 8192
@@ -131,6 +132,16 @@ static struct nats_share *find_share(const struct nats_endpoint *endpoint)
     return share;
 }
 
+static size_t count_shares(void)
+{
+    size_t count = 0;
+    for (const struct nats_share *share = LIST_FIRST(&registry); share != NULL;
+         share = LIST_NEXT(share, list)) {
+        count++;
+    }
+    return count;
+}
+
 static void free_share(struct nats_share *share)
 {
     pthread_rwlock_destroy(&share->lock);
@@ -154,7 +165,7 @@ static enum fs_status open_share(struct nats_share **out, const struct nats_link
     text_copy(share->inbox, sizeof(share->inbox), link->inbox);
     options.name = CONNECTION_NAME;
     options.subscriptions = &replies;
-    options.gathers_writes = true; /* the write probes come in bursts */
+    options.gathers_writes = count_shares() < GATHERING_MOST; /* the write probes come in bursts */
     options.handler = (struct nats_conn_handler){.context = share,
                                                  .on_state = on_state,
                                                  .on_message = on_message,

@@ -25,6 +25,7 @@ enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
     FS_ASSERT(fake_nats.conn_count < FAKE_CONNS);
     struct nats_conn *conn = &fake_nats.conns[fake_nats.conn_count++];
     conn->handler = options->handler;
+    conn->gathers_writes = options->gathers_writes;
     conn->subscription_count = options->subscription_count;
     text_copy(conn->replies, sizeof(conn->replies), options->subscriptions[0].subject);
     *out = conn;

@@ -9,13 +9,14 @@
 
 #include "farshore/net/nats_conn.h"
 
-#define FAKE_CONNS 4
+#define FAKE_CONNS 40
 #define FAKE_MESSAGES 256
 
 struct nats_conn {
     struct nats_conn_handler handler;
     char replies[256]; /* the subject of its first subscription */
     size_t subscription_count;
+    bool gathers_writes;
 };
 
 struct fake_message {

@@ -134,12 +134,28 @@ static void a_denial_reaches_only_the_client_that_used_the_subject(void **state)
     leave(&second);
 }
 
+static void only_a_few_connections_take_a_thread_to_gather_their_writes(void **state)
+{
+    static struct member members[FAKE_CONNS];
+    size_t gathering = 0;
+    (void)state;
+    for (size_t i = 0; i < FAKE_CONNS; i++) {
+        join(&members[i], &members[i], "rg1");
+        gathering += fake_nats.conns[i].gathers_writes ? 1 : 0;
+    }
+    assert_in_range(gathering, 5, 8);
+    for (size_t i = 0; i < FAKE_CONNS; i++) {
+        leave(&members[i]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(only_the_same_key_and_region_share_a_connection, begin),
         cmocka_unit_test_setup(replies_reach_their_own_client_also_after_the_other_has_left, begin),
         cmocka_unit_test_setup(a_denial_reaches_only_the_client_that_used_the_subject, begin),
+        cmocka_unit_test_setup(only_a_few_connections_take_a_thread_to_gather_their_writes, begin),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
