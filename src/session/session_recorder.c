@@ -173,7 +173,8 @@ static enum fs_status open_recorder(struct session_recorder *recorder,
                    .digest = digest,
                    .copy = copy_large_model},
         .limits = {.keep_ns = kept->keep_ns, .keep_bytes = kept->size_bytes},
-        .is_hurried = text_equal(options->mode, "run")};
+        .is_hurried = text_equal(options->mode, "run"),
+        .may_widen = text_equal(options->mode, "observe")};
     enum fs_status status = recorder_open(&own, &recorder->recorder, err);
     strbuf_destroy(&config);
     return status;

@@ -75,6 +75,7 @@ struct recorder_options {
     struct recorder_source source;
     struct recorder_limits limits;
     bool is_hurried; /* CPU time counts more than the size of the file */
+    bool may_widen;  /* that size counts more than memory: see event_delta_set_wide() */
 };
 
 struct recorder_state {

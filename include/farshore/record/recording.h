@@ -17,7 +17,8 @@
 #include "farshore/base/err.h"
 #include "farshore/core/events/event.h"
 
-#define RECORDING_FORMAT 1
+#define RECORDING_FORMAT 2               /* the newest that can be read */
+#define RECORDING_FORMAT_WIDE 2          /* as format 1, with event_delta_set_wide() */
 #define RECORDING_FRAMES 100000          /* per file; further ones are reported and ignored */
 #define RECORDING_FRAME_BYTES (64 << 20) /* a frame is read up to so many bytes of text */
 #define RECORDING_LINE_BYTES (1 << 20)   /* a longer line is skipped and counted */

@@ -21,6 +21,22 @@ void delta_kinds_init(struct delta_kinds *kinds, const struct fs_alloc *alloc)
     kinds->alloc = alloc;
 }
 
+static uint32_t most_records(const struct delta_kinds *kinds)
+{
+    return kinds->is_wide ? DELTA_WIDE_KINDS : DELTA_KINDS;
+}
+
+static size_t most_texts_bytes(const struct delta_kinds *kinds)
+{
+    return kinds->is_wide ? DELTA_WIDE_TEXTS_BYTES : DELTA_TEXTS_BYTES;
+}
+
+bool delta_kinds_are_full(const struct delta_kinds *kinds)
+{
+    return kinds->count == most_records(kinds) ||
+           kinds->texts_bytes + DELTA_TEXT_BYTES >= most_texts_bytes(kinds);
+}
+
 /* ---- texts ---- */
 
 static void release_text(struct delta_kinds *kinds, struct event *event,
@@ -48,7 +64,7 @@ static enum fs_status cache_text(struct delta_kinds *kinds, struct event *event,
     const char *old = delta_text(event, field);
     size_t bytes = strlen(text) + 1;
     size_t others = kinds->texts_bytes - (old != NULL ? strlen(old) + 1 : 0);
-    bool is_refused = bytes > DELTA_TEXT_BYTES + 1 || others + bytes > DELTA_TEXTS_BYTES;
+    bool is_refused = bytes > DELTA_TEXT_BYTES + 1 || others + bytes > most_texts_bytes(kinds);
     char *copy = is_refused ? NULL : alloc_text(kinds->alloc, text);
     release_text(kinds, event, field);
     if (copy == NULL) {
@@ -157,7 +173,7 @@ static bool is_of_kind(const void *context, uint32_t row)
 
 struct delta_record *delta_kinds_numbered(const struct delta_kinds *kinds, uint64_t number)
 {
-    return number > 0 && number <= kinds->kinds ? kinds->numbered[number - 1] : NULL;
+    return number > 0 && number <= kinds->kinds ? kinds->places[number - 1].numbered : NULL;
 }
 
 struct delta_record *delta_kinds_find(const struct delta_kinds *kinds, const struct event *event,
@@ -221,7 +237,7 @@ enum fs_status delta_kinds_add(struct delta_kinds *kinds, const struct event *ev
                                struct delta_record **out)
 {
     *out = NULL;
-    if (kinds->count == DELTA_KINDS) {
+    if (kinds->count == most_records(kinds)) {
         return ST_FULL;
     }
     struct delta_record *record = alloc_zeroed(kinds->alloc, 1, sizeof(*record));
@@ -243,7 +259,7 @@ enum fs_status delta_kinds_add(struct delta_kinds *kinds, const struct event *ev
     }
     kinds->places[kinds->count++].record = record;
     if (!is_shared && !event_info(event->type)->is_apart) {
-        kinds->numbered[kinds->kinds++] = record;
+        kinds->places[kinds->kinds++].numbered = record;
         record->number = kinds->kinds;
     }
     *out = record;

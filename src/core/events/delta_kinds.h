@@ -25,7 +25,8 @@ struct delta_record {
 };
 
 struct delta_place {
-    struct delta_record *record; /* never NULL; it stays where it is when the table grows */
+    struct delta_record *record;   /* never NULL; it stays where it is when the table grows */
+    struct delta_record *numbered; /* kind n is in place n - 1 */
 };
 
 struct delta_kinds {
@@ -33,15 +34,17 @@ struct delta_kinds {
     struct index index;
     struct delta_place *places;
     uint32_t count, capacity;
-    struct delta_record *numbered[DELTA_KINDS]; /* kind n at n - 1 */
     uint32_t kinds;
     size_t texts_bytes;
+    bool is_wide;
 };
 
 void delta_kinds_init(struct delta_kinds *kinds, const struct fs_alloc *alloc);
 
 /* Forget all. */
 void delta_kinds_clear(struct delta_kinds *kinds);
+
+bool delta_kinds_are_full(const struct delta_kinds *kinds);
 
 /* The kind of a number; NULL when there is none. */
 struct delta_record *delta_kinds_numbered(const struct delta_kinds *kinds, uint64_t number);

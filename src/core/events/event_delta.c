@@ -34,6 +34,16 @@ void event_delta_reset(struct event_delta *delta)
     delta->is_done = true;
 }
 
+void event_delta_set_wide(struct event_delta *delta, bool is_wide)
+{
+    delta->kinds.is_wide = is_wide;
+}
+
+bool event_delta_is_full(const struct event_delta *delta)
+{
+    return delta_kinds_are_full(&delta->kinds);
+}
+
 void event_delta_destroy(struct event_delta *delta)
 {
     if (delta != NULL) {

@@ -18,7 +18,7 @@
 #include "record/format/span.h"
 
 #define WINDOW_LOG_MOST 23
-#define DELTA_ADDRESSES ((size_t)64 << 20) /* several times what its limits let it grow to */
+#define DELTA_ADDRESSES ((size_t)256 << 20) /* several times what its limits let it grow to */
 #define KEPT_LINE_BYTES (128 << 10)
 
 enum fs_status frame_reader_init(struct frame_reader *reader, int fd, struct err *err)
@@ -145,6 +145,7 @@ static enum fs_status take_head(struct frame_reader *reader, struct json_reader 
     reader->last_at_ns = reader->head.at_ns;
     if (reader->head.has_snapshot) {
         event_delta_reset(reader->delta);
+        event_delta_set_wide(reader->delta, reader->head.format >= RECORDING_FORMAT_WIDE);
     }
     if (!is_known(reader) && handler->on_head != NULL &&
         !handler->on_head(handler->context, &reader->head)) {

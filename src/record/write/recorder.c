@@ -29,7 +29,8 @@
 #define STUCK_NS (3 * NS_PER_S) /* a disk call this long counts as FAILING */
 #define CLOSE_NS (3 * NS_PER_S) /* timeout for the writer to finish */
 #define SNAPSHOT_SMALL_BYTES (2 << 20)
-#define SNAPSHOT_SIZES 16 /* a snapshot is due after so many times its size of lines */
+#define SNAPSHOT_SIZES 16     /* a snapshot is due after so many times its size of lines */
+#define EVENT_LEAST_BYTES 256 /* an event counts as so many, because a seek applies each one */
 #define KIND_BYTES 32
 #define TEXT_BYTES 200
 #define SNAPSHOT_LEAST_BYTES (64 << 10)
@@ -38,7 +39,7 @@ struct recorder {
     struct writer *writer;
     struct recorder_source source;
     struct recorder_limits limits;
-    bool has_own_file;
+    bool has_own_file, may_widen, is_wide;
     struct event_delta *delta;
     struct strbuf lines; /* of events, not handed over yet */
     struct strbuf state; /* a snapshot or a summary, while it is made */
@@ -221,10 +222,11 @@ static bool needs_snapshot(const struct recorder *recorder, bool is_new_file)
     uint64_t size = recorder->snapshot_bytes > SNAPSHOT_LEAST_BYTES ? recorder->snapshot_bytes
                                                                     : SNAPSHOT_LEAST_BYTES;
     bool is_small = recorder->snapshot_bytes <= SNAPSHOT_SMALL_BYTES;
+    uint64_t least_bytes = is_small ? 0 : recorder->events_since * EVENT_LEAST_BYTES;
     bool is_due =
         (is_small && (int64_t)recorder->events_since >= recorder->limits.snapshot_events &&
          recorder->bytes_since >= recorder->snapshot_bytes) ||
-        recorder->bytes_since / SNAPSHOT_SIZES >= size;
+        recorder->bytes_since / SNAPSHOT_SIZES >= size || least_bytes / SNAPSHOT_SIZES >= size;
     return recorder->is_broken || is_new_file || recorder->source.snapshot == NULL ||
            (is_due && !recorder->is_size_pending);
 }
@@ -242,7 +244,9 @@ static void begin_frame(struct recorder *recorder, const struct event *event)
         recorder->wants_new_file || (is_other_day(recorder, day) && !recorder->has_own_file);
     struct recorder_snapshot copy = {0};
     take_snapshot_size(recorder);
-    bool has_snapshot = needs_snapshot(recorder, is_new_file);
+    bool widens = recorder->may_widen && !recorder->is_wide && !recorder->is_size_pending &&
+                  event_delta_is_full(recorder->delta);
+    bool has_snapshot = widens || needs_snapshot(recorder, is_new_file);
     strbuf_reset(&recorder->state);
     if (has_snapshot) {
         if (!make_snapshot(recorder, &copy)) {
@@ -250,7 +254,9 @@ static void begin_frame(struct recorder *recorder, const struct event *event)
             abort_frame(recorder, "no memory for a snapshot");
             return;
         }
+        recorder->is_wide = recorder->is_wide || widens;
         event_delta_reset(recorder->delta);
+        event_delta_set_wide(recorder->delta, recorder->is_wide);
         recorder->events_since = 0;
         recorder->bytes_since = 0;
     }
@@ -260,7 +266,8 @@ static void begin_frame(struct recorder *recorder, const struct event *event)
                               .events = recorder->lost,
                               .has_snapshot = has_snapshot,
                               .copy = copy,
-                              .is_new_file = is_new_file};
+                              .is_new_file = is_new_file,
+                              .is_wide = recorder->is_wide};
     if (!relay_give(&recorder->writer->relay, &message, &recorder->state)) {
         if (copy.release != NULL) {
             copy.release(copy.context);
@@ -468,6 +475,7 @@ enum fs_status recorder_open(const struct recorder_options *options, struct reco
     recorder->source = own.source;
     recorder->limits = own.limits;
     recorder->has_own_file = own.file != NULL;
+    recorder->may_widen = own.may_widen;
     recorder->wants_new_file = true;
     recorder->health = RECORDER_STARTING;
     strbuf_init(&recorder->lines, alloc_heap());

@@ -37,6 +37,7 @@ struct message {
     uint64_t events;    /* LINES: in them; BEGIN: lost by the loop since the frame before */
     bool has_snapshot;  /* BEGIN */
     bool is_new_file;   /* BEGIN */
+    bool is_wide;       /* BEGIN */
     struct recorder_snapshot
         copy; /* BEGIN: if it has `release`, the state lines are still to be made */
 };

@@ -19,6 +19,7 @@
 #include "farshore/base/thread.h"
 #include "farshore/base/wall_clock.h"
 #include "farshore/core/util/json_out.h"
+#include "farshore/record/recording.h"
 #include "state_lines.h"
 
 #define RETAIN_FRAMES 60        /* frames between retention runs */
@@ -102,11 +103,11 @@ static void line_end(struct json_out *out)
     strbuf_put_char(out->buf, '\n');
 }
 
-static void put_head(struct writer *writer, const struct writer_frame *frame)
+static void put_head(struct writer *writer, const struct writer_frame *frame, bool is_wide)
 {
     struct json_out out = line_begin(writer, "frame");
     bool is_first = frame->number == 0;
-    json_int(&out, "format", 1);
+    json_int(&out, "format", is_wide ? RECORDING_FORMAT_WIDE : 1);
     json_uint(&out, "number", frame->number);
     json_text(&out, "prev_sha256", is_first ? ZERO_SHA256 : writer->prev_sha256);
     if (is_first && writer->prev_file[0] != '\0') {
@@ -171,7 +172,7 @@ static enum fs_status writer_begin(struct writer *writer, const struct message *
 {
     enum compress_effort effort = choose_effort(writer, message);
     reset_frame(writer, message);
-    put_head(writer, &writer->frame);
+    put_head(writer, &writer->frame, message->is_wide);
     enum fs_status status = compress_begin(&writer->compressor, effort, err);
     if (status == ST_OK) {
         status = compress_write(&writer->compressor, writer->text.text, writer->text.length, err);

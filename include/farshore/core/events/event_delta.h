@@ -28,6 +28,8 @@
 #define DELTA_KINDS 4096            /* cached kinds; further kinds are written in full */
 #define DELTA_TEXT_BYTES 4096       /* a longer text is not cached */
 #define DELTA_TEXTS_BYTES (4 << 20) /* limit for all cached texts together */
+#define DELTA_WIDE_KINDS 65536
+#define DELTA_WIDE_TEXTS_BYTES (32 << 20)
 
 struct event_delta;
 
@@ -37,6 +39,12 @@ void event_delta_destroy(struct event_delta *delta);
 
 /* Clear the cache at the start of a frame. */
 void event_delta_reset(struct event_delta *delta);
+
+/* Choose the limits of a cache that has just been cleared. Reader and writer must choose the same. */
+void event_delta_set_wide(struct event_delta *delta, bool is_wide);
+
+/* True if the limits may keep further events out of the cache. */
+bool event_delta_is_full(const struct event_delta *delta);
 
 /*
  * Append the event's lines, each with its line feed.

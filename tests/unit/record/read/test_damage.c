@@ -333,7 +333,7 @@ static void a_newer_format_is_read_as_far_as_it_is_known_and_said(void **state)
     look_at_text(text, sizeof(text) - 1);
     assert_int_equal(heard.count, 1);
     assert_int_equal(heard.last_seq, 2);
-    assert_non_null(strstr(heard.log.text, "has format 7, newer than this program's 1"));
+    assert_non_null(strstr(heard.log.text, "has format 7, newer than this program's 2"));
     assert_non_null(strstr(heard.log.text, "has 1 events of a newer farshore"));
 }
 

@@ -548,12 +548,52 @@ static void options_that_make_no_sense_are_refused(void **state)
     assert_int_equal(recorder_close(NULL, NULL), ST_OK);
 }
 
+/* Returns by how many bytes the recording has grown. */
+static uint64_t report_consumers(int count)
+{
+    struct recorder_state before, after;
+    char name[16];
+    recorder_state(world.recorder, &before);
+    for (int i = 0; i < count; i++) {
+        (void)snprintf(name, sizeof(name), "d%d", i);
+        const struct evt_consumer consumer = {.account = "APP",
+                                              .stream = "DEVICES",
+                                              .consumer = name,
+                                              .created_ns = WORLD_BEGIN_NS + (int64_t)i * i * 7919};
+        reference_put(&world.reference,
+                      &(struct event){.type = EVT_CONSUMER, .u.consumer = consumer});
+    }
+    recorder_sync(world.recorder);
+    world_await_synced(&world);
+    recorder_state(world.recorder, &after);
+    return after.bytes - before.bytes;
+}
+
+static void thousands_of_unchanged_consumers_take_almost_no_space(void **state)
+{
+    (void)state;
+    char path[WORLD_PATH_BYTES];
+    struct recorder_options options = world_options(&world);
+    options.may_widen = true;
+    world_open(&world, &options);
+    uint64_t first = report_consumers(6000);
+    (void)report_consumers(6000);
+    (void)report_consumers(6000);
+    assert_in_range(report_consumers(6000), 0, first / 50);
+    world_close(&world, ST_OK);
+    world_path(&world, 0, path);
+    heard_all(&heard, path);
+    assert_string_equal(heard.events.text, world.put.text);
+    assert_intact(path, RECORDING_INTACT);
+}
+
 #define ONE(test) cmocka_unit_test_setup_teardown(test, begin, end)
 
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         ONE(what_is_recorded_is_what_is_read),
+        ONE(thousands_of_unchanged_consumers_take_almost_no_space),
         ONE(any_frame_with_a_snapshot_goes_on_to_the_same_state),
         ONE(the_writer_makes_the_same_snapshots_from_copies),
         ONE(a_frame_in_the_middle_is_read_without_those_before),
