@@ -10,6 +10,7 @@
 
 #include "farshore/actions/api.h"
 #include "farshore/core/formats/copy_compare.h"
+#include "farshore/core/plan/plan_repair.h"
 #include "farshore/core/util/stream_ref.h"
 
 /* Consecutive sequences of a copy, which are consecutive in its origin too. */
@@ -36,6 +37,7 @@ struct copy_pair {
     const char *account_key;
     struct copy_stream origin, mirror;
     bool with_tail;
+    struct copy_rollback rollback;
 };
 
 struct copy_scan {

@@ -29,6 +29,7 @@ static bool scan_mirror(struct plan_each *each, uint32_t at)
                                    .account_key = stream->account_key,
                                    .origin = {plan_route_to(plan, plan->from), stream->origin},
                                    .mirror = {plan->to, stream->mirror},
+                                   .rollback = stream->rollback,
                                    .with_tail = strategy_has_verb(plan->strategy, VERB_RECLAIM) &&
                                                 is_first_mirror(plan, stream)};
     copy_scan(&pair, scan);

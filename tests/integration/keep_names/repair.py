@@ -3,6 +3,7 @@
 
 usage: repair.py FARSHORE
 """
+import glob
 import json
 import os
 import shutil
@@ -13,7 +14,7 @@ import threading
 import parts
 from checks import check, retry
 from deployment import ACCOUNT, ORIGINS, Deployment
-from guards import AFTER_LOSS
+from guards import AFTER_LOSS, AFTER_RESTART
 from operator_mode import write_private
 
 PLAIN = {"EVENTS": {"subjects": ["events.>"]}}
@@ -212,6 +213,61 @@ def check_refills(site):
         check(f"{name} doubts only the mirror that differs", len(doubted) == 1 and "OTHER" in doubted[0], doubted)
 
 
+def restart_with_store(site, store):
+    """Replaces the origins' messages with a copy that save_store() has returned."""
+    (server,) = site.regions["east"]
+    site.stop(server, signal.SIGTERM)
+    for folder, copy in store.items():
+        shutil.rmtree(folder)
+        shutil.copytree(copy, folder)
+    site.start("east")
+
+
+def save_store(site, names, label):
+    (server,) = site.regions["east"]
+    site.stop(server, signal.SIGTERM)
+    folders = [folder for name in names for folder in glob.glob(os.path.join(site.dir, server, "jetstream", "*", "streams", name, "msgs"))]
+    store = {folder: shutil.copytree(folder, os.path.join(site.dir, f"{label}-{number}")) for number, folder in enumerate(folders)}
+    site.start("east")
+    return store
+
+
+def rollbacks(farshore):
+    """Both origins report an earlier sequence for a while. SAME then has its messages again, and OTHER writes new ones."""
+    origins = {name: {"subjects": [name.lower()]} for name in ("SAME", "OTHER")}
+
+    def publish(name, numbers):
+        site.publish(name.lower(), numbers, "east")
+
+    def rolled_back():
+        return {row["origin"] for row in site.json("status")["mirrors"] if row["origin_break"] == "thrown back"}
+
+    with Deployment(farshore, origins=origins, has_tails=False) as site:
+        for name in origins:
+            publish(name, range(1, 6))
+        early = save_store(site, origins, "early")
+        for name in origins:
+            publish(name, range(6, 11))
+        site.wait_until_mirrored()
+        site.wait_until_saved()
+        site.kill("west", signal.SIGTERM)
+        publish("SAME", range(11, 16))
+        late = save_store(site, ["SAME"], "late")
+        restart_with_store(site, early)
+        site.start("west")
+        retry("both alarms", lambda: rolled_back() == set(origins))
+        restart_with_store(site, late)
+        publish("OTHER", range(106, 116))
+        site.wait_until_mirrored()
+        site.wait_until_saved()
+        check("the sequences cannot tell them apart", rolled_back() == set(origins))
+        check("a repair finds the difference", "other messages" in (found := lack(site, "--streams", "OTHER")), found)
+        site.finish("repair", "--streams", "SAME", retry_on=AFTER_RESTART)
+        check("status doubts only the mirror that differs", (found := rolled_back()) == {"OTHER"}, found)
+        check("and so does check", "SAME" not in (found := findings(site, "complete")) and "OTHER" in found, found)
+        check("no mirror has lost a message", all(texts(site, name + "_MIRROR")[:10] == list(range(1, 11)) for name in origins))
+
+
 def limits_and_refusals(farshore):
     with Deployment(farshore, origins=PLAIN) as site:
         site.observer.kill()
@@ -221,5 +277,5 @@ def limits_and_refusals(farshore):
 
 
 if __name__ == "__main__":
-    for part in parts.select([erased_data_stays_erased, limits_and_refusals]):
+    for part in parts.select([erased_data_stays_erased, limits_and_refusals, rollbacks]):
         part(sys.argv[1])

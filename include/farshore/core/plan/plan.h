@@ -26,6 +26,7 @@
 #include "farshore/core/plan/plan_naming.h"
 #include "farshore/core/plan/plan_origin.h"
 #include "farshore/core/plan/plan_recovery.h"
+#include "farshore/core/plan/plan_repair.h"
 #include "farshore/core/plan/plan_step.h"
 #include "farshore/core/plan/plan_tail.h"
 #include "farshore/core/plan/step_kind.h"
@@ -155,6 +156,7 @@ struct plan_stream {
     /* The consumers of a large stream that are not bridged, as PLAN_WAITING; NULL for a small one. */
     const char *waiting;
     struct plan_earlier earlier;
+    struct copy_rollback rollback; /* repair */
 };
 
 /* An origin that a switchover or failback does not move, or that a demote gives no mirror. */

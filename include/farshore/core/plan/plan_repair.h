@@ -10,7 +10,15 @@
 
 #include "farshore/core/views/priority.h"
 
-#define PLAN_ERASES_MOST "erases_most" /* REPAIR: the most messages that one copy may lose */
+#define PLAN_ERASES_MOST "erases_most"   /* REPAIR: the most messages that one copy may lose */
+#define PLAN_ROLLBACK_SEQ "rollback_seq" /* REPAIR: this and the next are a struct copy_rollback */
+#define PLAN_ROLLBACK_AT "rollback_at_ns"
+
+/* A rollback that the samples of an origin suggest. Only its messages can refute that. */
+struct copy_rollback {
+    uint64_t seq;  /* the mirror's last one then; 0 none */
+    int64_t at_ns; /* UTC */
+};
 #define PLAN_NOTHING_TO_REPAIR "nothing to repair" /* begins the `lack` if no copy differs */
 
 struct repair_request {

@@ -35,6 +35,22 @@ static enum fs_status query_time(const struct copy_pair *pair, struct copy_strea
     return status;
 }
 
+/* A mirror keeps its origin's timestamps, and a message that replaced a lost one would be newer. */
+enum fs_status copy_refute_rollback(const struct copy_pair *pair, struct err *err)
+{
+    int64_t origin_ns = 0, mirror_ns = 0;
+    enum fs_status status = query_time(pair, pair->origin, pair->rollback.seq, &origin_ns, err);
+    if (status == ST_OK) {
+        status = query_time(pair, pair->mirror, pair->rollback.seq, &mirror_ns, err);
+    }
+    if (status == ST_END) {
+        return err_set(err, ST_REFUSED,
+                       "its origin was rolled back, so it may have the only copy of messages");
+    }
+    return status == ST_OK && origin_ns != mirror_ns ? err_set(err, ST_REFUSED, OTHER_HISTORY)
+                                                     : status;
+}
+
 /* The sequence at this position of the set. */
 static uint64_t seq_at(const struct seq_set *set, uint64_t position)
 {

@@ -86,10 +86,11 @@ static bool needs_comparison(const struct copy_scan *scan)
 
 bool copy_find_changes(const struct copy_scan *scan, struct strbuf *members, struct strbuf *text)
 {
-    char created[DURATION_TEXT_BYTES];
+    char compared[DURATION_TEXT_BYTES];
+    const struct copy_rollback *rollback = &scan->pair.rollback;
     bool keeps_more = copy_compare_settings(copy_config_of(&scan->origin_info),
                                             copy_config_of(&scan->mirror_info), members, text);
-    if (!needs_comparison(scan)) {
+    if (!needs_comparison(scan) && rollback->seq == 0) {
         return keeps_more;
     }
     bool has_others = members->length > 0;
@@ -97,12 +98,13 @@ bool copy_find_changes(const struct copy_scan *scan, struct strbuf *members, str
         members->text[members->length - 1] = ','; /* the object continues */
     }
     struct json_out out = has_others ? json_out(members) : json_out_object(members);
-    (void)time_print_iso(created, scan->origin.created_ns);
-    json_text(&out, COPY_COMPARED_KEY, created);
+    (void)time_print_iso(compared, wide_later(scan->origin.created_ns, rollback->at_ns));
+    json_text(&out, COPY_COMPARED_KEY, compared);
     json_close(&out, '}');
     if (text != NULL) {
-        STRBUF_PUT(text, has_others ? ", " : "",
-                   "its metadata, to record that its recreated origin has the same messages");
+        STRBUF_PUT(text, has_others ? ", " : "", "its metadata, to record that its ",
+                   rollback->seq > 0 ? "origin has lost no message"
+                                     : "recreated origin has the same messages");
     }
     return keeps_more;
 }
@@ -328,6 +330,7 @@ void copy_scan(const struct copy_pair *pair, struct copy_scan *out)
     if (origin.length > 0 && mirror.is_mirror && !copy_is_comparable(origin, mirror.raw)) {
         return;
     }
+    status = status == ST_OK && pair->rollback.seq > 0 ? copy_refute_rollback(pair, &err) : status;
     status = status == ST_OK && needs_comparison(out) ? copy_prove_same(out, &err) : status;
     if (status == ST_OK) {
         out->keeps_more = copy_find_changes(out, &out->settings, &out->differences);

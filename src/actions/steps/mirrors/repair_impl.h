@@ -37,6 +37,9 @@ bool copy_find_changes(const struct copy_scan *scan, struct strbuf *members, str
 /* ST_OK if the recreated origin has the mirror's older messages, and the mirror has skipped none. */
 enum fs_status copy_prove_same(const struct copy_scan *scan, struct err *err);
 
+/* ST_OK if the origin still has the last message that the mirror had at the suspected rollback. */
+enum fs_status copy_refute_rollback(const struct copy_pair *pair, struct err *err);
+
 /* ST_OK if both streams have the same first and last of the shared messages. */
 enum fs_status copy_prove_history(const struct copy_scan *scan, const struct seq_set *shared,
                                   struct err *err);

@@ -19,6 +19,7 @@
 #include "farshore/core/plan/plan_repair.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
 #include "repair_impl.h"
 
 #define DELETES_MOST 256 /* more messages are purged, where a purge can name them */
@@ -258,10 +259,14 @@ static enum fs_status execute_repair(struct step_ctx *ctx, struct api_reply *rep
 {
     const struct plan_step *step = ctx->step;
     const char *most = plan_step_value(step, PLAN_ERASES_MOST);
+    const struct copy_rollback rollback = {
+        json_u64(json_span_text(plan_step_value(step, PLAN_ROLLBACK_SEQ)), ""),
+        wide_signed(json_u64(json_span_text(plan_step_value(step, PLAN_ROLLBACK_AT)), ""))};
     const struct copy_pair pair = {.api = ctx->api,
                                    .account_key = plan_step_key(step),
                                    .origin = {step_expect_region(step), step->expect},
                                    .mirror = {step->region, step->stream},
+                                   .rollback = rollback,
                                    .with_tail = step_has_planned(ctx, PLAN_TAIL)};
     struct copy_scan scan;
     copy_scan(&pair, &scan);

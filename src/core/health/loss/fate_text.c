@@ -54,6 +54,7 @@ const struct name_table names_fate_level = {level_names, ARRAY_COUNT(level_names
       "it; if farshore did not create that mirror, " RECREATE_MIRROR)                              \
     X(ROLLED_BACK, "rolled-back", LOSS, "rolled back",                                             \
       "{s} lost its newest messages: {m} has them, and not those written in their place",          \
+      "run `farshore plan repair`, which reads the message in doubt; if it confirms the loss, "    \
       RECREATE_MIRROR)                                                                             \
     X(FILTER, "filter", LOSS, "filtered", "{m} copies only some subjects of {s}{d}",               \
       "create a mirror without a filter, or list the stream under objectives.accept_loss")         \

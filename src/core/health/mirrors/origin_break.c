@@ -5,8 +5,8 @@
  *        origin leaves it with stale messages.
  * How:   purge: a limits stream drops nearly all messages at once. Recreation: a new creation time.
  *        Rollback: a lower last sequence, as after a crash of all replicas.
- * Rules: logged once, and shown on the mirror while it has messages that the origin lacks. A recreation
- *        is withdrawn once the samples prove the mirrors right. Where they cannot, a repair compares the
+ * Rules: logged once, and shown on the mirror while it has messages that the origin lacks. A recreation or
+ *        rollback is withdrawn once the samples prove the mirrors right. Where they cannot, a repair compares the
  *        messages, and records the result in the mirror's metadata.
  * See:   tests/unit/core/health/test_loss.c
  */
@@ -199,8 +199,7 @@ void origin_end_recreation(const struct model *model, struct stream_row *row)
     row->origin_break = has_newer ? ORIGIN_WHOLE : row->origin_break;
 }
 
-/* The mirror's last sequence when its origin rolled back; 0 if that never happened. */
-static uint64_t held_of(const struct stream_row *origin, const struct mirror_row *row)
+uint64_t origin_held_seq(const struct stream_row *origin, const struct mirror_row *row)
 {
     return row->thrown_held_seq != 0 ? row->thrown_held_seq : origin->thrown_held_seq;
 }
@@ -215,7 +214,7 @@ static bool agrees_with_mirrors(const struct model *model, const struct stream_r
     bool is_proved = false;
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
-        uint64_t held = held_of(row, &model->mirrors[m]);
+        uint64_t held = origin_held_seq(row, &model->mirrors[m]);
         if (held > event->last_seq) {
             return false;
         }
@@ -258,7 +257,7 @@ static bool continues_mirrors(const struct model *model, const struct stream_row
         }
         bool is_current = mirror->is_from_leader && mirror->sample_mono_ns != NEVER &&
                           mirror->sample_mono_ns >= origin->sample_mono_ns - SAME_TIME_NS;
-        if (!is_current || held_of(origin, &model->mirrors[m]) != 0 ||
+        if (!is_current || origin_held_seq(origin, &model->mirrors[m]) != 0 ||
             !(follows_from_start(origin, mirror) || has_restored_end(origin, mirror))) {
             return false;
         }
@@ -313,7 +312,7 @@ void origin_report_break(const struct model *model, const struct stream_row *row
     out->origin_break = row->origin_break;
     for (uint32_t m = row->first_mirror; is_thrown && m != ROW_NONE;
          m = model->mirrors[m].sibling) {
-        uint64_t held = held_of(row, &model->mirrors[m]);
+        uint64_t held = origin_held_seq(row, &model->mirrors[m]);
         out->thrown_held_seq = held > out->thrown_held_seq ? held : out->thrown_held_seq;
         out->thrown_seq = row->thrown_seq;
         out->thrown_at_ns = row->thrown_at_ns;
@@ -343,7 +342,7 @@ static bool has_other_past(const struct stream_row *origin, const struct stream_
 
 int64_t origin_rewritten(const struct stream_row *origin, const struct mirror_row *row)
 {
-    uint64_t held = held_of(origin, row);
+    uint64_t held = origin_held_seq(origin, row);
     uint64_t top = origin->last_seq < held ? origin->last_seq : held;
     return top > origin->thrown_seq ? wide_signed(top - origin->thrown_seq) : 0;
 }
@@ -389,13 +388,14 @@ enum origin_break origin_break_of(const struct model *model, const struct mirror
         return ORIGIN_RECREATED;
     }
     bool is_later = row->thrown_held_seq == 0 && mirror->created_ns > origin->thrown_at_ns;
+    bool is_refuted = copy_is_compared(mirror->traits.compared_ns, origin->thrown_at_ns);
     switch (origin->origin_break) {
     case ORIGIN_PURGED:
         return mirror->first_seq < origin->first_seq && mirror->msgs > origin->msgs ? ORIGIN_PURGED
                                                                                     : ORIGIN_WHOLE;
     case ORIGIN_THROWN_BACK:
-        return !is_later && held_of(origin, row) >= mirror->first_seq &&
-                       held_of(origin, row) > origin->thrown_seq
+        return !is_later && !is_refuted && origin_held_seq(origin, row) >= mirror->first_seq &&
+                       origin_held_seq(origin, row) > origin->thrown_seq
                    ? ORIGIN_THROWN_BACK
                    : ORIGIN_WHOLE;
     case ORIGIN_RECREATED: /* a mirror that was recreated since then has the new messages */

@@ -28,6 +28,9 @@ void origin_note_config(struct stream_row *row, const struct evt_stream_config *
 /* The break that still affects this mirror. */
 enum origin_break origin_break_of(const struct model *model, const struct mirror_row *row);
 
+/* The mirror's last sequence when its origin rolled back; 0 if that never happened. */
+uint64_t origin_held_seq(const struct stream_row *origin, const struct mirror_row *row);
+
 /* For ORIGIN_THROWN_BACK: how many sequences the origin reused that the mirror already has. */
 int64_t origin_rewritten(const struct stream_row *origin, const struct mirror_row *row);
 

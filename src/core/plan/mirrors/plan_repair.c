@@ -21,14 +21,9 @@
 #include "farshore/core/util/stream_ref.h"
 #include "farshore/core/views/view_account.h"
 
-/* What only an earlier sample shows: the servers no longer do once the origin has written on. */
 static const char *find_known_obstacle(struct plan_ctx *ctx, const struct mirror_row *mirror)
 {
     const struct stream_row *row = &ctx->model->streams[mirror->stream];
-    enum origin_break broken = origin_break_of(ctx->model, mirror);
-    if (broken == ORIGIN_THROWN_BACK) { /* the scan compares a recreated origin */
-        return "its origin was rolled back, so it may have the only copy of messages";
-    }
     if (!stream_name_is_intact(row->stream) ||
         !stream_name_is_intact(ctx->model->streams[mirror->origin].stream)) {
         return "its name, or its origin's, contains control or invisible characters";
@@ -39,8 +34,14 @@ static const char *find_known_obstacle(struct plan_ctx *ctx, const struct mirror
 static void add_mirror(struct plan_ctx *ctx, const struct mirror_row *mirror)
 {
     struct plan_stream *stream = plan_new_mirror(ctx, mirror);
-    if (stream != NULL) {
-        stream->lack = find_known_obstacle(ctx, mirror);
+    const struct stream_row *origin = &ctx->model->streams[mirror->origin];
+    if (stream == NULL) {
+        return;
+    }
+    stream->lack = find_known_obstacle(ctx, mirror);
+    if (origin_break_of(ctx->model, mirror) == ORIGIN_THROWN_BACK) {
+        stream->rollback =
+            (struct copy_rollback){origin_held_seq(origin, mirror), origin->thrown_at_ns};
     }
 }
 
@@ -187,6 +188,10 @@ static void add_step(struct plan_ctx *ctx, struct plan_stream *stream, const str
         step_sends(plan, step, JS_STREAM_UPDATE, stream->mirror, plan_keep(plan, copy->settings));
     }
     step_add_text(plan, step, PLAN_TAIL, copy->tail);
+    if (stream->rollback.seq > 0) {
+        step_add_number(plan, step, PLAN_ROLLBACK_SEQ, stream->rollback.seq);
+        step_add_number(plan, step, PLAN_ROLLBACK_AT, (uint64_t)stream->rollback.at_ns);
+    }
     if (tail_replicas > 0) {
         step_add_number(plan, step, TAIL_MIRROR_REPLICAS, (uint64_t)tail_replicas);
     }
