@@ -290,7 +290,7 @@ const struct command cmd_gate = {
         "gate` prints both. The gate asks the other regions whether a failover has superseded\n"
         "this server's streams. If so, it renames them and the meta state into DIR/set-aside. If\n"
         "it cannot decide, it keeps hard links to the store there. It opens only the view login.\n"
-        "  watch   stay beside the running server: keep such links all the time, restart the\n"
+        "  watch   stay beside the running server: keep hard links to its store, restart the\n"
         "          server on proof of a failover, and supply `reconcile` with the messages\n"
         "  export  print the unreplicated messages in DIR/set-aside, for `reconcile --import`\n"
         "  copy    copy this program, if it is static, into DIR, for the containers of a pod\n"
