@@ -119,7 +119,8 @@ class WatchedSite(SuperClusterSite):
         return {**settings, "regions": [{**row, "nats": {"urls": urls(row["name"])}} for row in settings["regions"]]}
 
     def adapt_settings(self, settings):
-        return self.seen_from("west", super().adapt_settings({**settings, **(SELF_FENCING if self.self_fence else {})}))
+        fencing = {key: settings.get(key, {}) | values for key, values in SELF_FENCING.items() if self.self_fence}
+        return self.seen_from("west", super().adapt_settings(settings | fencing))
 
     def declaring(self, _region):
         return ["west"] if self.is_isolated else self.places

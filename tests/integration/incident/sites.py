@@ -69,6 +69,13 @@ class Site(Incident):
                             dirs_exist_ok=True)
         super().__exit__(kind, value, trace)
 
+    def default_settings(self, *arguments, **options):
+        """Some consumers are offline on purpose."""
+        settings = super().default_settings(*arguments, **options)
+        settings["verdict"]["accept"] = [f"no-worker/{ACCOUNT}/{entry['name']}/{name}"
+                                         for entry in self.streams for name in entry["offline"]]
+        return settings
+
     def super_cluster(self, *arguments):
         account = self.accounts[ACCOUNT]
         account.jwt = account.sign(limits={**ACCOUNT_LIMITS, **JETSTREAM_LIMITS, **LIMITS})
