@@ -223,7 +223,7 @@ class Site(Testbed):
     def play(self, args):
         if self.sizes["hours"]:
             path = os.path.join(self.dir, "simulated.frec")
-            subprocess.run([args.simulator, str(self.sizes["hours"]), "calm", path], check=True)
+            subprocess.run([args.simulator, str(self.sizes["hours"]), "calm", path], stdout=sys.stderr, check=True)
             self.review(path)
             return
         self.build()
