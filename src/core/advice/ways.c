@@ -9,6 +9,7 @@
 #include "advice_text.h"
 #include "core/health/judge.h"
 #include "core/health/origin_quorum.h"
+#include "core/health/regions/slow_servers.h"
 #include "core/health/stream_quorum.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
@@ -79,8 +80,7 @@ static const struct step_region *find_region(const struct situation *now, const 
 static bool leads_movable_stream(const struct model *model, uint32_t server)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
-        const struct stream_row *row = &model->streams[i];
-        if (row->is_from_leader && row->sample_server == server &&
+        if (server_last_led(&model->servers[server], &model->streams[i]) &&
             view_relief(model, i, model->servers[server].name) == RELIEF_POSSIBLE) {
             return true;
         }
@@ -200,6 +200,7 @@ void ways_read(const struct problem_list *list, struct situation *now)
     out->server =
         trouble.slow_server != ROW_NONE ? now->model->servers[trouble.slow_server].name : NULL;
     out->keeps_names = now->model->keeps_names;
+    out->for_ns = trouble.problem->for_ns;
     out->severity = trouble.problem->severity;
     text_copy(out->problem, sizeof(out->problem), trouble.problem->text);
     for (enum way way = WAYS - 1; way > WAY_WAIT; way--) {
@@ -255,10 +256,13 @@ bool step_offer_evacuation(const struct situation *now, struct step_view *out)
     if (now->ways.cheapest != WAY_EVACUATE || region == NULL) {
         return false;
     }
-    out->plan = "evacuate";
-    out->is_for_later = true;
-    out->has_from = region->role != ROLE_PRIMARY;
-    out->region = region->name;
+    if (now->ways.for_ns >= now->model->hold_ns) { /* until then, waiting is cheaper */
+        SAY(out, ", or evacuate");
+        out->plan = "evacuate";
+        out->is_for_later = true;
+        out->has_from = region->role != ROLE_PRIMARY;
+        out->region = region->name;
+    }
     COST(out, out->cost[0] != '\0' ? "; " : "", "if that takes too long, evacuate to ",
          region->target);
     return true;

@@ -18,7 +18,7 @@ bool ways_have_mirror_of_refusing(const struct model *model);
 void step_text_relieve(const struct step_region *region, struct step_view *out);
 void step_text_evacuate(const struct step_region *region, struct step_view *out);
 
-/* If only an evacuation helps, add it to advice about a repair, and let the step open its form. */
+/* If only an evacuation helps, add it to advice about a repair, which after the hold opens its form. */
 bool step_offer_evacuation(const struct situation *now, struct step_view *out);
 
 #endif

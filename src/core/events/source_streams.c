@@ -17,6 +17,7 @@
 #include "core/health/mirrors/orphans.h"
 #include "core/health/promotion/subject_drift.h"
 #include "core/health/recovery/moved.h"
+#include "core/health/regions/slow_servers.h"
 #include "core/health/run_effects.h"
 #include "core/health/sourcing/sourcing_rows.h"
 #include "core/health/stream_alarms.h"
@@ -173,6 +174,7 @@ static void apply_stream(struct model *model, const struct event *any)
     note_members(model, row, event);
     if (!event->is_leader) {
         origin_note_replica(model, row, event);
+        slow_servers_note_follower(model, event);
     } else if (origin_is_applying(model, row, event)) {
         return;
     }

@@ -131,11 +131,11 @@ struct stream_writes_view view_stream_writes(const struct model *model, size_t i
         return (struct stream_writes_view){.state = WRITES_UNKNOWN};
     }
     struct stream_writes_view out = find_refusal(model, row);
-    const struct server_row *leader =
-        row->sample_server != ROW_NONE ? &model->servers[row->sample_server] : NULL;
-    if (out.state <= WRITES_NO_LEADER && row->is_from_leader && leader != NULL &&
-        server_is_slow(model, leader)) {
-        return (struct stream_writes_view){.state = WRITES_SLOW, .server = leader->name};
+    for (uint32_t i = 0; out.state <= WRITES_NO_LEADER && i < model->server_count; i++) {
+        const struct server_row *server = &model->servers[i];
+        if (server->name != NULL && server_is_slow(model, server) && server_last_led(server, row)) {
+            return (struct stream_writes_view){.state = WRITES_SLOW, .server = server->name};
+        }
     }
     return out;
 }

@@ -30,6 +30,7 @@ struct ways_view {
     const char *region; /* that has the problem; NULL: there is none, and the rest is empty */
     const char *server; /* for WAY_RELIEVE; NULL none */
     bool keeps_names;   /* failover.keep_names */
+    int64_t for_ns;
     enum severity severity;
     char problem[PROBLEM_TEXT_BYTES];
     enum way cheapest;                  /* WAY_WAIT if no other helps */

@@ -121,7 +121,10 @@ static enum step_check check_meta_leader(struct step_ctx *ctx)
 {
     struct meta_leader leader = {0};
     if (!step_query_meta_leader(ctx, &leader)) {
-        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "no server reports being the meta leader");
+        /* A slow leader steps down long before it reports, and a needless step-down does no harm. */
+        return step_report(
+            ctx, step_has_planned(ctx, PLAN_RELIEVED) ? STEP_CHECK_NO : STEP_CHECK_NO_RESPONSE,
+            "no server reports being the meta leader");
     }
     char relieved[sizeof(leader.name)];
     bool is_reached = step_planned_text(ctx, PLAN_RELIEVED, relieved, sizeof(relieved))

@@ -3,7 +3,7 @@
  *
  * Facts: a leader that steps down names a follower, which usually wins, but the old one may be elected again.
  *        A group with one replica reports success, and nothing happens.
- * Rules: each step-down follows a read that shows the server as the leader.
+ * Rules: each step-down follows a read that shows the server as the leader, or that gets no reply.
  * See:   core/plan/mirrors/plan_relieve.c; tests/integration/actions/leaders.py
  */
 #include <string.h>
@@ -48,8 +48,9 @@ static enum step_check check_stream(struct step_ctx *ctx)
     if (ctx->info.code == API_NO_STREAM) {
         return report_deleted(ctx);
     }
-    if (checked != STEP_CHECK_YES) {
-        return checked;
+    if (checked !=
+        STEP_CHECK_YES) { /* only the leader replies, so silence points to the slow one */
+        return ctx->info.outcome == OUTCOME_UNKNOWN ? STEP_CHECK_NO : checked;
     }
     struct json_span info = json_span_buf(&ctx->info.body);
     char leader[SERVER_NAME_BYTES];

@@ -670,7 +670,8 @@ const struct guard guard_quorum = {
     .day = {.check = "quorum",
             .remedy = "add an arbiter in a third region, or upgrade to nats-server 2.15, whose "
                       "quorum a failover can rescue"},
-    .except = VERB_ONLY_RESCUES | VERB_ONLY_KUBERNETES,
+    .except =
+        VERB_ONLY_RESCUES | VERB_ONLY_KUBERNETES | VERB_NAMES_SERVER, /* it may be the leader */
     .before = STEP_CHANGES_META,
     .retry = GUARD_RETRY_ALWAYS,
     .remedy = "Start JetStream servers until more than half of the meta group is up. From "

@@ -9,7 +9,12 @@
 void slow_servers_note_reply(const struct model *model, struct server_row *row,
                              const struct evt_server *reply);
 
+void slow_servers_note_follower(struct model *model, const struct evt_stream *report);
+
 /* False if all servers of its region are late, because the path to them may be the cause. */
 bool server_is_slow(const struct model *model, const struct server_row *row);
+
+/* Does it lead the stream, as far as is known? A slow leader's own report may be long overdue. */
+bool server_last_led(const struct server_row *server, const struct stream_row *row);
 
 #endif

@@ -45,6 +45,19 @@ static void a_slow_leader_is_relieved_however_the_verdict_changes(void **state)
     assert_non_null(strstr(ways().obstacles[WAY_FAILOVER], "only a dead region"));
 }
 
+/* Its replies take most of a minute, but its heartbeats still reach its followers. */
+static void a_leader_that_only_its_followers_see_is_relieved(void **state)
+{
+    (void)state;
+    world.is_alive[0] = false;
+    pass(9);
+    assert_null(ways().server);
+    pass(6);
+    assert_string_equal(command(), "plan relieve rg1-n1");
+    pass(60);
+    assert_string_equal(command(), "plan relieve rg1-n1");
+}
+
 static void a_slow_follower_only_needs_a_repair(void **state)
 {
     (void)state;
@@ -101,12 +114,17 @@ static void no_evacuation_leads_to_a_mirror_without_a_leader(void **state)
 static void with_a_majority_of_servers_the_repair_comes_first(void **state)
 {
     (void)state;
+    world_settings(&world, NS_PER_S, 60 * NS_PER_S);
     lose_two_servers(0);
     world.is_alive[1] = true;
     pass(25);
     assert_int_equal(step().kind, STEP_WATCH);
     assert_string_equal(step().text, "Start rg1-n3");
     assert_non_null(strstr(step().cost, "if that takes too long, evacuate to rg2"));
+    assert_string_equal(command(), "");
+    pass(60);
+    assert_string_equal(step().text, "Start rg1-n3, or evacuate");
+    assert_string_equal(command(), "plan evacuate");
 }
 
 static void no_move_helps_a_full_stream(void **state)
@@ -134,6 +152,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ONE(a_healthy_deployment_needs_no_way_out),
         ONE(a_slow_leader_is_relieved_however_the_verdict_changes),
+        ONE(a_leader_that_only_its_followers_see_is_relieved),
         ONE(a_slow_follower_only_needs_a_repair),
         ONE(a_leader_without_a_successor_is_not_relieved),
         ONE(two_dead_servers_are_evacuated_after_the_hold),

@@ -40,7 +40,7 @@ static const char *const by_verb[VERBS] = {
     [VERB_OFFLINE] = "1 2 3 6 9 10 11 12 15 20 21 22 38 65 72",
     [VERB_CLEAR] = "6 9 10 11 12 15 20 21 22 38 65 69 72",
     [VERB_NUDGE] = "6 9 10 11 12 15 20 21 38 65 72",
-    [VERB_RELIEVE] = "6 9 10 11 12 15 20 21 38 65 72",
+    [VERB_RELIEVE] = "6 9 10 11 12 15 20 38 65 72",
     [VERB_LEADER] = "6 9 10 11 12 15 20 21 38 65 72",
     [VERB_FLIP] = "6 9 10 11 12 13 15 16 18 20 21 22 29 30 31 32 38 45 65 72",
     /* Not 7, 13, 21 and 22: they change nothing in NATS, and need only the lock there. */
