@@ -331,14 +331,17 @@ static void emit_servers(const struct model *model, const struct event_sink *out
                               .sole_durables = row->sole_durables,
                               .lacks_consumers = row->consumers_mono_ns == 0}};
         emit(model, out, &event);
-        /* `plan return` needs this when the watcher can no longer be asked. */
+        /* Plans need this when the watcher can no longer be asked. */
         const struct watcher_row *watcher = row->state != SERVER_UP ? watcher_of(model, row) : NULL;
-        if (watcher != NULL && watcher_is_gate_fault(watcher->problem)) {
+        if (watcher != NULL &&
+            (watcher_is_gate_fault(watcher->problem) || watcher_is_broken(model, row))) {
             event = (struct event){.type = EVT_WATCHER,
                                    .u.watcher = {.server = watcher->server,
                                                  .region = watcher->region,
                                                  .problem = watcher->problem,
-                                                 .free_bytes = -1}};
+                                                 .is_stalled = watcher->is_stalled,
+                                                 .free_bytes = -1,
+                                                 .was_silent = watcher->misses >= WATCHER_MISSES}};
             emit(model, out, &event);
         }
     }

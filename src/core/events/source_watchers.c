@@ -1,7 +1,8 @@
 /*
  * source_watchers.c - the watchers' reports, and the polls that a watcher has missed.
  *
- * Rules: a poll counts against a watcher only while its server responds.
+ * Rules: a poll counts against a watcher only while its server responds. A watcher that was silent
+ *        stays so while its server is down, because a failover must not rely on it.
  * See:   core/views/view_watchers.c; tests/unit/core/views/test_watchers.c
  */
 #include "farshore/base/text.h"
@@ -35,6 +36,11 @@ static void apply_watcher(struct model *model, const struct event *any)
     if (row == NULL) {
         return;
     }
+    if (event->was_silent) {
+        row->misses = WATCHER_MISSES;
+        model_set_text(model, &row->problem, event->problem);
+        return;
+    }
     if (event->is_stalled && !row->is_stalled) {
         CHANGE_OF(model, TOPIC_SERVER, SEV_WARN, "the watcher of ", event->server, " has stalled");
     } else if (!event->is_stalled && (row->is_stalled || row->misses >= WATCHER_MISSES)) {
@@ -62,8 +68,10 @@ static void count_poll(struct model *model, const struct server_row *server,
     if (row == NULL) {
         return;
     }
-    if (row->has_replied || poll->is_denied || server->state != SERVER_UP) {
+    if (row->has_replied || poll->is_denied) {
         row->misses = 0;
+    } else if (server->state != SERVER_UP) {
+        row->misses = row->misses < WATCHER_MISSES ? 0 : WATCHER_MISSES;
     } else if (row->misses < WATCHER_MISSES && ++row->misses == WATCHER_MISSES &&
                watcher_is_expected(model, server)) {
         CHANGE_OF(model, TOPIC_SERVER, SEV_WARN, "the watcher of ", server->name,
@@ -93,6 +101,7 @@ static const struct event_field watcher_fields[] = {
     I64("folders", watcher.folders, UNIT_COUNT),
     I64("folder_bytes", watcher.folder_bytes, UNIT_BYTES),
     TEXT("folder_streams", watcher.folder_streams),
+    BOOL("was_silent", watcher.was_silent),
 };
 
 static const struct event_field poll_fields[] = {

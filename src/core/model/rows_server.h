@@ -141,6 +141,8 @@ struct watcher_row *watcher_of(const struct model *model, const struct server_ro
 bool watcher_has_any_replied(const struct model *model);
 /* Its watcher has responded, or it has a gate in a deployment with watchers. Gates work without. */
 bool watcher_is_expected(const struct model *model, const struct server_row *server);
+/* It is expected, and was silent or stalled when its server last responded. */
+bool watcher_is_broken(const struct model *model, const struct server_row *server);
 
 struct link_congestion {
     bool is_long; /* the worst backlog, since changed_mono_ns */

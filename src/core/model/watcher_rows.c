@@ -51,3 +51,10 @@ bool watcher_is_expected(const struct model *model, const struct server_row *ser
     return server->has_gate == TRI_YES &&
            (model->observer.has_seen_watcher || watcher_has_any_replied(model));
 }
+
+bool watcher_is_broken(const struct model *model, const struct server_row *server)
+{
+    const struct watcher_row *row = watcher_of(model, server);
+    return row != NULL && (row->is_stalled || row->misses >= WATCHER_MISSES) &&
+           watcher_is_expected(model, server);
+}

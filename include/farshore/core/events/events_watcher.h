@@ -17,6 +17,7 @@ struct evt_watcher {
     int64_t free_bytes; /* -1: it does not report its disk, and the rest is 0 */
     int64_t folders, folder_bytes;
     const char *folder_streams;
+    bool was_silent; /* from the observer: it had stopped responding before its server did */
 };
 
 /* The time for the replies of a region's watchers is over. */

@@ -95,6 +95,26 @@ static void find_skipped(struct guard_ctx *ctx, const struct plan_stream *stream
     guard_day(ctx)->remedy = "create the mirror again while its origin is up";
 }
 
+/* A silent server that is only frozen or cut off passes no gate, so its watcher must have worked. */
+static void find_broken_watcher(struct guard_ctx *ctx)
+{
+    const struct model *model = ctx->model;
+    for (uint32_t i = 0; i < model->server_order_count; i++) {
+        const struct server_row *server = &model->servers[model->server_order[i]];
+        if (server->region == ctx->from && server->state != SERVER_UP && !server->has_shut_down &&
+            watcher_is_broken(model, server)) {
+            FIND(ctx, GUARD_WARN, 0, "the watcher of ", server->name,
+                 " did not work before the outage: if that server is only frozen or cut off, it "
+                 "permanently deletes its unreplicated messages when it returns");
+            SET_REMEDY(ctx, "Accept that with --waive G33, and stop that server before it can "
+                            "reach the others. Or fail over with --no-keep-names.");
+            guard_set_console_remedy(ctx, "Stop that server before it can reach the others. Or "
+                                          "press ^N to keep the old streams.");
+            return;
+        }
+    }
+}
+
 static void check_tails(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
@@ -120,6 +140,9 @@ static void check_tails(struct guard_ctx *ctx)
             (stream->naming.tail == PLAN_TAIL_GAPS ? find_skipped : find_unrecoverable)(ctx,
                                                                                         stream);
         }
+    }
+    if (is_gated && !are_drained) {
+        find_broken_watcher(ctx);
     }
     if (guard_has_found(ctx)) {
         return;
@@ -159,11 +182,12 @@ const struct guard guard_tails = {
     .go = "Each origin that is deleted is stored in files in a region whose servers all have a "
           "gate, or has a tail mirror that was following it, or its region is "
           "back and it is reconciled first. A frozen or cut-off server also needs its watcher, "
-          "which only `farshore check` tests.",
+          "which `farshore check` tests.",
     .warn = "No gate covers the origin, and its tail mirror is missing, lagging, too small or was "
             "never observed. The finding "
             "counts the messages, and is waived for each stream. Or a mirror has skipped messages, "
-            "for example because its origin restarted its sequences; that is waived as G33.",
+            "for example because its origin restarted its sequences, or the watcher of a silent "
+            "server did not work before the outage; those are waived as G33.",
 };
 
 /* ---- storage space ---- */

@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "farshore/core/events/handover.h"
 #include "farshore/core/views/view_watchers.h"
 #include "support/core/ready_world.h"
 
@@ -118,6 +119,33 @@ static void a_denied_poll_or_a_dead_server_says_nothing_about_the_watcher(void *
     assert_int_equal(first().state, WATCHER_UNKNOWN);
 }
 
+static void keep_watcher(void *kept, const struct event *event)
+{
+    if (event->type == EVT_WATCHER) {
+        *(struct evt_watcher *)kept = event->u.watcher;
+    }
+}
+
+static void a_watcher_that_was_silent_before_its_server_is_handed_over(void **state)
+{
+    struct evt_watcher kept = {0};
+    (void)state;
+    reply((struct evt_watcher){0});
+    end_polls(3, false);
+    world.is_alive[0] = false;
+    world_seconds(&world, 12);
+    end_polls(1, false);
+    hand_over_emit(world.model, HAND_OVER_SERVERS, &(struct event_sink){&kept, keep_watcher});
+    assert_true(kept.was_silent);
+    ready_world_end();
+    ready_world_begin(7);
+    world.has_gate[0] = TRI_YES;
+    world_second(&world);
+    observer_has_seen_a_watcher();
+    reply((struct evt_watcher){.was_silent = true});
+    assert_int_equal(first().state, WATCHER_SILENT);
+}
+
 static void check_warns_where_a_dead_watchers_links_could_fill_the_disk(void **state)
 {
     struct ready_server *server = &facts.servers[0];
@@ -141,6 +169,7 @@ int main(void)
         TEST(a_gate_whose_watcher_misses_two_polls_is_a_warning),
         TEST(a_watcher_without_a_gate_counts_once_it_has_responded),
         TEST(a_denied_poll_or_a_dead_server_says_nothing_about_the_watcher),
+        TEST(a_watcher_that_was_silent_before_its_server_is_handed_over),
         TEST(check_warns_where_a_dead_watchers_links_could_fill_the_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -643,6 +643,37 @@ static void gates_need_no_tail_mirror_and_no_waiver(void **state)
     assert_true(json_is_true(json_span_text(stream->record), "lacks_tail_mirror"));
 }
 
+static void poll_watchers(bool does_first_reply, bool is_first_stalled)
+{
+    for (unsigned i = does_first_reply ? 0 : 1; i < 3; i++) {
+        world_post(&world, &(struct event){.type = EVT_WATCHER,
+                                           .u.watcher = {.server = world_server_name(i),
+                                                         .region = "rg1",
+                                                         .is_stalled = i == 0 && is_first_stalled,
+                                                         .free_bytes = -1}});
+    }
+    world_post(&world, &(struct event){.type = EVT_WATCHER_POLL, .u.watcher_poll.region = "rg1"});
+}
+
+/* The silent region may only be cut off, and then passes no gate. */
+static void a_watcher_that_was_broken_before_the_outage_is_a_warning(void **state)
+{
+    for (int stalls = 0; stalls < 2; stalls++) {
+        put_x(ORIGIN("X", LIMITS), 1);
+        poll_watchers(true, false);
+        poll_watchers(stalls, stalls);
+        poll_watchers(stalls, stalls);
+        kill_gated_primary(3);
+        world_post(&world,
+                   &(struct event){.type = EVT_WATCHER_POLL, .u.watcher_poll.region = "rg1"});
+        make(VERB_FAILOVER, true);
+        expect("G33", GUARD_WARN, "the watcher of rg1-n1 did not work before the outage");
+        assert_true(json_is_text(json_span_text(plan->streams[0].record), "tail", "gate"));
+        end(state);
+        begin(state);
+    }
+}
+
 static void expect_outcome(const char *before, const char *after)
 {
     char outcome[RUN_OUTCOME_BYTES], expected[RUN_OUTCOME_BYTES];
@@ -1586,6 +1617,7 @@ int main(void)
         TEST(the_swap_goes_on_when_the_region_returns),
         TEST(the_outcome_calls_messages_stranded_only_if_a_reconcile_can_copy_them),
         TEST(gates_need_no_tail_mirror_and_no_waiver),
+        TEST(a_watcher_that_was_broken_before_the_outage_is_a_warning),
         TEST(a_reconciles_outcome_says_that_it_reads_only_some_streams),
         TEST(a_tail_mirror_is_still_held_where_there_are_gates),
         TEST(gates_cover_neither_memory_nor_a_server_without_one),
