@@ -152,6 +152,9 @@ void custom_steps_survey(const struct config *config, struct ready_custom_steps 
     struct custom_problems problems;
     *out = (struct ready_custom_steps){0};
     for (enum plan_verb verb = 0; verb < VERBS; verb++) {
+        if (verb == VERB_EVACUATE) {
+            continue; /* it runs the failover's steps */
+        }
         const struct custom_steps steps = custom_steps_check(config, verb, &problems);
         out->configured += (int64_t)steps.count;
         for (size_t i = 0; i < steps.count; i++) {

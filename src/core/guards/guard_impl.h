@@ -70,7 +70,6 @@ struct guard {
     GUARD(death)                                                                                   \
     GUARD(hold)                                                                                    \
     GUARD(life)                                                                                    \
-    GUARD(origin_quorum)                                                                           \
     GUARD(loss)                                                                                    \
     GUARD(fence)                                                                                   \
     GUARD(lock)                                                                                    \
@@ -137,7 +136,8 @@ struct guard {
     GUARD(lasting_quorum)                                                                          \
     GUARD(connection)                                                                              \
     GUARD(link)                                                                                    \
-    GUARD(move_space)
+    GUARD(move_space)                                                                              \
+    GUARD(origin_quorum)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

@@ -64,6 +64,7 @@ const struct guard guard_origin_quorum = {
     .before = STEP_ASSUMES_DEATH | STEP_FENCES,
     .retry = GUARD_RETRY_ALWAYS,
     .is_about_origins = true,
+    .is_root_cause = true,
     .remedy = "Wait until the servers have been silent for the hold. If you know that they are "
               "dead, add --assert-death REASON.",
     .console_remedy = "Wait; this form updates itself. If you know that the silent servers are "

@@ -165,7 +165,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
         put_message(reply, request->body);
     } else if (strstr(request->subject, "STREAM.NAMES") != NULL) {
         put_names(&reply->body, request->body);
-    } else if (strstr(request->body, "leader_only") != NULL) {
+    } else if (request->body == NULL || strstr(request->body, "leader_only") != NULL) {
         strbuf_put(&reply->body, "{\"server\":{\"name\":\"b\"},\"data\":{\"meta_cluster\":{");
         strbuf_put(&reply->body, "\"leader\":\"b\",\"cluster_size\":1,\"replicas\":[");
         for (int i = 0; i < world.alive; i++) {

@@ -98,7 +98,8 @@ static void a_run_waits_only_for_these_guards(void **state)
                                                [26] = GUARD_RETRY_ALWAYS,
                                                [27] = GUARD_RETRY_ALWAYS,
                                                [29] = GUARD_RETRY_ALWAYS,
-                                               [32] = GUARD_RETRY_ALWAYS};
+                                               [32] = GUARD_RETRY_ALWAYS,
+                                               [75] = GUARD_RETRY_ALWAYS};
     for (size_t i = 0; i < guard_count; i++) {
         size_t number = strtoul(guard_table[i]->id + 1, NULL, 10);
         bool is_listed = number < sizeof(retries) / sizeof(retries[0]);

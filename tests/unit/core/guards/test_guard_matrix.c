@@ -24,8 +24,8 @@ static const char *const by_verb[VERBS] = {
         ("1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 20 21 22 23 24 25 29 30 31 32 "
          "33 34 35 36 38 39 40 41 42 43 44 45 46 47 54 55 57 60 62 65 66 67 68 71 72"),
     [VERB_EVACUATE] =
-        ("1 2 3 75 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 20 21 22 23 24 25 29 30 31 32 "
-         "33 34 35 36 38 39 40 41 42 43 44 45 46 47 54 55 57 60 62 65 66 67 68 72"),
+        ("1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 18 20 21 22 23 24 25 29 30 31 32 "
+         "33 34 35 36 38 39 40 41 42 43 44 45 46 47 54 55 57 60 62 65 66 67 68 72 75"),
     [VERB_RECLAIM] = ("1 2 3 4 5 6 7 8 9 10 11 12 13 14 15 16 17 20 21 22 23 24 25 33 34 35 36 38 "
                       "45 54 55 57 60 62 65 66 67 68 72"),
     [VERB_SWITCHOVER] = ("5 6 7 8 9 10 11 12 13 14 15 16 18 20 21 22 23 24 26 27 28 29 30 31 32 37 "
@@ -53,9 +53,9 @@ static const char *const by_verb[VERBS] = {
 };
 
 static const char *const by_kind[PLAN_KINDS] = {
-    [DO_RESCUE] = "1 2 3 75 6 15 22",
-    [DO_ANNOUNCE] = "1 2 3 75 6 15 22",
-    [DO_FENCE] = "1 2 3 75 5 6 15 21 22 26 27 61",
+    [DO_RESCUE] = "1 2 3 6 15 22 75",
+    [DO_ANNOUNCE] = "1 2 3 6 15 22 75",
+    [DO_FENCE] = "1 2 3 5 6 15 21 22 26 27 61 75",
     [DO_WITHDRAW] = "6 15 22",
     [DO_KEEP] = "",
     [DO_SNAPSHOT] = "24",
@@ -85,11 +85,11 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_FOLLOW] = "6 15 21 22 70",
     [DO_FLIP] = "6 15 22 29 32",
     [DO_SETUP] = "",
-    [DO_DISCARD] = "1 2 3 75 6 15 21 22",
-    [DO_REMOVE_PEER_TO_RETIRE] = "1 2 3 75 6 15 21 22",
-    [DO_REMOVE_PEER_FOR_QUORUM] = "1 2 3 75 6 15 21 22",
+    [DO_DISCARD] = "1 2 3 6 15 21 22 75",
+    [DO_REMOVE_PEER_TO_RETIRE] = "1 2 3 6 15 21 22 75",
+    [DO_REMOVE_PEER_FOR_QUORUM] = "1 2 3 6 15 21 22 75",
     [DO_REJOIN] = "6 15 21 22",
-    [DO_OFFLINE] = "1 2 3 75 6 15 22",
+    [DO_OFFLINE] = "1 2 3 6 15 22 75",
     [DO_REPAIR] = "6 15 21 22 59",
     [DO_CLEAR] = "6 15 21 22",
     [DO_HOLD] = "6 15 21 22",
@@ -134,7 +134,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_UNBRIDGE_GETS] = "",
     [DO_HOLD_WATCHES] = "6 15 21 22",
     [DO_RELEASE_WATCHES] = "6 15 21 22",
-    [DO_CANCEL_MOVE] = "1 2 3 75 6 15 21 22",
+    [DO_CANCEL_MOVE] = "1 2 3 6 15 21 22 75",
     [DO_UNRESERVE] = "6 15 21 22",
     [DO_KUBE_FREEZE] = "6 15 22",
     [DO_KUBE_UNFREEZE] = "6 15 22",

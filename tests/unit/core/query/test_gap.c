@@ -176,7 +176,7 @@ static void unknown_verbs_and_steps_pause_nothing(void **state)
 {
     struct gap_view gap;
     (void)state;
-    begin_run("evacuate");
+    begin_run("migrate");
     make(0, 20);
     assert_false(view_gap(world.model, RUN_HERE, &gap));
     assert_int_equal(step_class_of("fencer.A").phase, PHASE_OTHER);

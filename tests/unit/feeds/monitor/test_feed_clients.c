@@ -49,6 +49,7 @@ static int begin(void **state)
                                               .interval_ns = 3600 * NS_PER_S,
                                               .regions = &endpoint,
                                               .lists_clients = true,
+                                              .polls_expiry = true,
                                               .region_count = 1};
     (void)state;
     strbuf_init(&reported, alloc_heap());

@@ -1560,6 +1560,18 @@ static int run_tests_of_the_copy(void)
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
 
+static int run_tests_of_the_gates(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(the_outcome_calls_messages_stranded_only_if_a_reconcile_can_copy_them),
+        TEST(gates_need_no_tail_mirror_and_no_waiver),
+        TEST(a_watcher_that_was_broken_before_the_outage_is_a_warning),
+        TEST(a_tail_mirror_is_still_held_where_there_are_gates),
+        TEST(gates_cover_neither_memory_nor_a_server_without_one),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1615,12 +1627,8 @@ int main(void)
         TEST(a_mirror_that_is_half_filled_is_still_to_be_promoted),
         TEST(reclaim_of_a_returned_region_needs_no_waiver_unless_it_dies_again),
         TEST(the_swap_goes_on_when_the_region_returns),
-        TEST(the_outcome_calls_messages_stranded_only_if_a_reconcile_can_copy_them),
-        TEST(gates_need_no_tail_mirror_and_no_waiver),
-        TEST(a_watcher_that_was_broken_before_the_outage_is_a_warning),
         TEST(a_reconciles_outcome_says_that_it_reads_only_some_streams),
-        TEST(a_tail_mirror_is_still_held_where_there_are_gates),
-        TEST(gates_cover_neither_memory_nor_a_server_without_one),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL) + run_tests_of_the_copy();
+    return cmocka_run_group_tests(tests, NULL, NULL) + run_tests_of_the_copy() +
+           run_tests_of_the_gates();
 }
