@@ -212,7 +212,8 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
         strstr(end->run, "_reclaim-") == NULL) {
         strbuf_put(line, "\nClients that name a stream stay down: see `farshore plan reclaim`");
     }
-    if (end->result == RESULT_STOPPED && end->unfinished_count > 0 && next != NULL) {
+    if (end->result == RESULT_STOPPED && end->unfinished_count > 0 && next != NULL &&
+        verb != verb_of(VERB_EVACUATE)) {
         strbuf_printf(line, "\nIn any case: %s", next);
     }
 }

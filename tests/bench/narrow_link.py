@@ -21,6 +21,7 @@ from guards import AFTER_LOSS, AFTER_RESTART  # noqa: E402
 from measuring import judge  # noqa: E402
 
 STAGES = ("mirrors", "failover", "reconcile", "failback", "switchover")
+INSTEAD = "evacuate"  # of all stages after the first, because it also leaves east
 PERCENTAGES = (30, 20, 15, 12, 10, 6, 4, 2, 1)
 SMALL_MEGABYTES = {POD_STREAM: 0.1, "AUDIT": 0.1, "ALERTS": 0.02, BUCKET: 0.2, QUEUE: 0.1}
 UNREPLICATED_SHARE, UNREPLICATED_STREAMS = 0.02, 3  # of the data, in the largest streams
@@ -134,9 +135,19 @@ class Job:
         size = self.stored_bytes("east")
         self.report("switchover", self.site.run_plan("switchover", WAIVERS), size, REPLICAS)
 
+    def evacuate(self):
+        """Nothing is copied across the link, so the target is a quarter of the switchover's."""
+        link_s = self.site.link.seconds_for(REPLICAS * self.stored_bytes("east"))
+        self.site.wait_until_saved()
+        outcome = self.site.run_plan("evacuate", WAIVERS)
+        self.report("evacuate", outcome)
+        judge("the time", outcome.seconds, (TARGET_RATIO * link_s + TARGET_SLACK_S) / 4, "s")
+
 
 def with_prerequisites(stages):
     """In order. A failover needs its reconcile for the audit, and its failback before a switchover."""
+    if INSTEAD in stages:
+        return ["mirrors", INSTEAD]
     wanted = {"mirrors", *stages}
     if wanted & {"failover", "reconcile", "failback"}:
         wanted |= {"failover", "reconcile", *(["failback"] if "switchover" in wanted else [])}
@@ -150,8 +161,8 @@ def main():
     words.add_argument("--rtt", type=float, default=70, metavar="MS", help="the round trip (default: 70)")
     words.add_argument("--megabytes", type=float, default=1000, help="of all streams together (default: 1000)")
     words.add_argument("--no-setting", action="store_true", help="leave the servers' max_outstanding_catchup at its default")
-    words.add_argument("--stages", nargs="+", choices=STAGES, default=STAGES, metavar="STAGE",
-                       help=f"run only these and the stages that they need, of: {', '.join(STAGES)}")
+    words.add_argument("--stages", nargs="+", choices=(*STAGES, INSTEAD), default=STAGES, metavar="STAGE",
+                       help=f"run only these and the stages that they need, of: {', '.join(STAGES)}; or {INSTEAD} alone")
     words.add_argument("--keep", type=os.path.abspath, metavar="DIR",
                        help="write each run's plan and timestamped output to DIR, and at the end the logs and journals")
     options = words.parse_args()

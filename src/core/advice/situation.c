@@ -766,6 +766,7 @@ static void read_unfinished(struct situation *out)
     }
     bool is_silent = from->verdict == VERDICT_DOWN || from->verdict == VERDICT_SUSPECT ||
                      from->verdict == VERDICT_UNKNOWN;
+    verb = verb == VERB_EVACUATE && is_silent ? VERB_FAILOVER : verb;
     if (verb != VERB_FAILOVER && verb != VERB_RECLAIM) {
         out->unfinished.region = step_region_is_up(from) ? to : NULL;
         out->unfinished.run = out->obstacle.text == NULL ? out->open_run : NULL;

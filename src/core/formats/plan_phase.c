@@ -28,6 +28,7 @@ static const struct step_prefix {
     {"withdraw", PHASE_FENCE, false, STEP_ROLE_NONE},
     {"keep", PHASE_FENCE, false, STEP_ROLE_NONE},
     {"drain", PHASE_FENCE, false, STEP_ROLE_DRAINS},
+    {"shed-leaders", PHASE_FENCE, false, STEP_ROLE_NONE},
     {"quiesce", PHASE_FENCE, false, STEP_ROLE_NONE},
     {"drain-origin", PHASE_FENCE, false, STEP_ROLE_DRAINS},
     {"unfence", PHASE_UNFENCE, true, STEP_ROLE_NONE},

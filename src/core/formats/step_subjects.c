@@ -120,6 +120,7 @@ DECLARE(drain,
         LIST(READS_BOTH, JSZ(SOMETIMES), FETCHES("{stream}"), COUNTS("{expect}"),
              STREAM(SOMETIMES, "MSG.GET.{expect}")),
         .reclaim = MIRROR);
+DECLARE(shed_leaders, LIST(JSZ(REQUIRED))); /* and what RELIEVE declares */
 DECLARE(quiesce, LIST(JSZ(REQUIRED), STREAM(SOMETIMES, "INFO.{expect}"),
                       STREAM(SOMETIMES, "MSG.GET.{stream}")));
 DECLARE(end_pulls, LIST(JSZ(REQUIRED), LISTS(REQUIRED, "{stream}"),

@@ -92,6 +92,17 @@ static bool may_report(const struct model *model, const struct plan *plan, uint3
     return (row->last_mono_ns == NEVER && row->conn == CONN_UP) || judge_answers(model, region);
 }
 
+/* An evacuation does not wait for the one slow server that it leaves. */
+static bool have_most_listed(const struct model *model, uint32_t region)
+{
+    int64_t listed = 0;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        listed +=
+            model->servers[i].region == region && server_has_listed(&model->servers[i]) ? 1 : 0;
+    }
+    return 2 * listed > plan_count_servers(model, region);
+}
+
 /* A plan from a part of the reports would leave streams out, or stop for a lack that is none. */
 static const char *find_unreported(const struct model *model, const struct plan *plan,
                                    uint32_t from)
@@ -99,7 +110,7 @@ static const char *find_unreported(const struct model *model, const struct plan 
     for (uint32_t i = 0; i < model->region_count; i++) {
         const struct region_row *row = &model->regions[i];
         bool is_dying = i == from && verb_has(plan->verb, VERB_NEEDS_DEATH) &&
-                        !plan_leaves_living(plan, model, from);
+                        (!plan_leaves_living(plan, model, from) || have_most_listed(model, from));
         bool is_needed =
             from != ROW_NONE ? i == from || text_equal(row->name, plan->to) : row->is_configured;
         if (is_needed && !is_dying && may_report(model, plan, i) &&
@@ -155,7 +166,7 @@ void plan_find_pending(const struct model *model, const struct plan *plan, struc
     out->needs_streams = !judge_has_reported(model, model_find_region(model, plan->to));
     if (plan_leaves_living(plan, model, region)) {
         out->needs_watchers = view_awaits_watchers(model, false);
-        out->slow_server = find_slow_server(model, ROW_NONE);
+        out->slow_server = find_slow_server(model, region);
         out->needs_verdict =
             plan_has_cut_off(plan, model) && servers_hold_left_ns(model, region, false) > 0;
         out->hold_left_ns = out->needs_verdict ? servers_hold_left_ns(model, region, false) : -1;

@@ -170,7 +170,13 @@ static void write_news(struct plan_wait *wait, const struct model *model,
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
     const char *from = wait->plan->from;
-    if ((reasons & FOR_HOLD) != 0) {
+    if ((reasons & FOR_HOLD) != 0 && verb_has(wait->request->verb, VERB_EVACUATES)) {
+        print_seconds(time, pending->hold_left_ns);
+        strbuf_printf(&text,
+                      "waiting at most %s for the hold: servers of %s are silent (if you know that "
+                      "they are dead, --assert-death REASON shortens the hold)",
+                      time, from);
+    } else if ((reasons & FOR_HOLD) != 0) {
         print_seconds(time, pending->hold_left_ns);
         strbuf_printf(
             &text,
@@ -291,7 +297,8 @@ void plan_wait_check(struct plan_wait *wait, const struct model *model, bool is_
     /* During an unfinished move the model may know no stream, so fetch the move records first. */
     bool lacks_moves = wait->polls == 0 && wait->api != NULL && wait->plan->lack != NULL &&
                        verb_has(wait->request->verb, VERB_CHANGES_ROLES);
-    bool lacks_probes = pending.needs_probes && now_ns - wait->begin_ns < PROBES_NS;
+    bool lacks_probes =
+        (pending.needs_probes || pending.needs_watchers) && now_ns - wait->begin_ns < PROBES_NS;
     wait->is_over = reasons == 0 && !lacks_moves && !lacks_probes;
     /* Before the first poll it is not known whether the servers list the configs already. */
     if (reasons != 0 && wait->polls > 0 &&

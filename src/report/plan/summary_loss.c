@@ -368,6 +368,16 @@ static void add_removed_and_given_up(struct summary *summary)
     }
 }
 
+static bool are_all_drained(const struct plan *plan)
+{
+    uint32_t at = 0;
+    while (at < plan->stream_count &&
+           (plan->streams[at].naming.is_drained || plan->streams[at].lack != NULL)) {
+        at++;
+    }
+    return at == plan->stream_count && verb_has(plan->verb, VERB_EVACUATES);
+}
+
 void summary_add_loss(struct summary *summary)
 {
     const struct plan *plan = summary->plan;
@@ -387,6 +397,8 @@ void summary_add_loss(struct summary *summary)
     } else if (deleted.count > 0 && deleted.reconciled == deleted.count) {
         has_loss = false;
         strbuf_put(out, "no messages: they are copied from each old stream before it is deleted");
+    } else if (!has_loss && are_all_drained(plan)) {
+        strbuf_put(out, "no messages: each stream rejects writes until its mirror has them all");
     } else if (has_loss && !verb_has(plan->verb, VERB_RECLAIMS)) {
         put_failover_loss(plan, out);
         has_left_behind = loss->bare > 0;
@@ -580,6 +592,12 @@ void summary_add_old_region(struct summary *summary)
     const struct plan *plan = summary->plan;
     if (plan->is_virtual || plan->from == NULL || !verb_has(plan->verb, VERB_LOSES_MESSAGES) ||
         plan_promotes_only_orphans(plan)) {
+        return;
+    }
+    if (verb_has(plan->verb, VERB_EVACUATES)) { /* G75 says when servers should be stopped */
+        STRBUF_PUT(&summary->text, "the streams are UNPROTECTED until their mirrors are in ",
+                   plan->from);
+        summary_end_row(summary, SUMMARY_FACT, SEV_WARN, "Afterwards");
         return;
     }
     if (!verb_has(plan->verb, VERB_RECLAIMS)) {

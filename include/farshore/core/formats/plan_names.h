@@ -132,6 +132,7 @@
     STEP_KIND(DO_ADMIT, admit, "ADMIT")                                                            \
     STEP_KIND(DO_REVERT, revert, "REVERT")                                                         \
     STEP_KIND(DO_AWAIT_MIRRORS, await_mirrors, "AWAIT_MIRRORS")                                    \
+    STEP_KIND(DO_SHED_LEADERS, shed_leaders, "SHED_LEADERS")                                       \
     STEP_KIND(DO_QUIESCE, quiesce, "QUIESCE")                                                      \
     STEP_KIND(DO_END_PULLS, end_pulls, "END_PULLS")                                                \
     STEP_KIND(DO_APPLY_HOLES, apply_holes, "APPLY_HOLES")                                          \

@@ -17,7 +17,8 @@
  *   VERIFY     the write probe's error 10071 names `expect`
  *   DRAIN      each replica of `stream` shows the fence in its own config; then two reads, 500 ms
  *              apart, give the same last_seq and count for `stream` and `expect`
- *   QUIESCE    each replica of `stream` that is alive shows the fence, and the silent ones are no
+ *   SHED_LEADERS  a server that is slow to report leads neither `stream` nor a consumer. It never fails
+ *   QUIESCE    each replica of `stream` that reports shows the fence, and the silent ones are no
  *              quorum or are dead. With PLAN_CATCH_UP, `expect` also has all its messages
  *   END_PULLS  the consumers of `stream` refuse pull requests; with PLAN_AWAITS_PULLS, none is waiting
  *   COPY       `expect` has every message of `stream` (docs/guide/reconcile.md "Reconcile")

@@ -1,8 +1,9 @@
 /*
  * origin_replicas.c - see origin_replicas.h.
  *
- * Facts: a server with a slow disk takes seconds to list its streams, and can still be elected. So a
- *        server counts as silent only if neither the meta leader nor another replica hears from it.
+ * Facts: a server with a slow disk may take minutes to list its streams, although the meta leader or
+ *        another replica hears from it. Such a server is "late".
+ * Rules: a late server counts as a silent one only while a quorum and the leader have reported without it.
  * See:   tests/integration/keep_names/evacuate.py
  */
 #include "origin_replicas.h"
@@ -13,7 +14,7 @@
 #include "farshore/core/util/json_lines.h"
 #include "farshore/core/util/small_json.h"
 
-#define REPORTS_NS (10 * NS_PER_S)
+#define REPORTS_NS (3 * NS_PER_S)
 #define SILENCE_NS (250 * NS_PER_MS) /* if no server is expected to reply */
 #define WATCHERS_NS (2 * NS_PER_S)
 
@@ -63,6 +64,22 @@ static void add_heard(const struct step_ctx *ctx, struct json_span group,
     }
 }
 
+/* replica is a stream of a JSZ reply, or a STREAM.INFO. */
+static void take_replica(const char *server, struct json_span replica, struct origin_replicas *out)
+{
+    struct json_span config = json_get(replica, "config");
+    uint64_t last_seq = json_u64(replica, "state.last_seq");
+    add_name(&out->holding, server);
+    if (!config_is_fenced(config.text, config.length)) {
+        text_copy(out->unfenced, sizeof(out->unfenced), server);
+    }
+    if (json_is_text(replica, "cluster.leader", server)) {
+        out->has_leader = true;
+        out->leader_seq = last_seq;
+    }
+    out->last_seq = last_seq > out->last_seq ? last_seq : out->last_seq;
+}
+
 static void take_report(const struct step_ctx *ctx, struct json_span report,
                         struct server_names *heard, struct origin_replicas *out)
 {
@@ -75,24 +92,13 @@ static void take_report(const struct step_ctx *ctx, struct json_span report,
         return;
     }
     add_name(&out->responding, server);
-    if (replica.length == 0) {
-        return;
+    if (replica.length > 0) {
+        add_heard(ctx, json_get(replica, "cluster"), heard);
+        take_replica(server, replica, out);
     }
-    struct json_span config = json_get(replica, "config");
-    uint64_t last_seq = json_u64(replica, "state.last_seq");
-    add_name(&out->holding, server);
-    add_heard(ctx, json_get(replica, "cluster"), heard);
-    if (!config_is_fenced(config.text, config.length)) {
-        text_copy(out->unfenced, sizeof(out->unfenced), server);
-    }
-    if (json_is_text(replica, "cluster.leader", server)) {
-        out->has_leader = true;
-        out->leader_seq = last_seq;
-    }
-    out->last_seq = last_seq > out->last_seq ? last_seq : out->last_seq;
 }
 
-static void query_reports(struct step_ctx *ctx, struct server_names *heard,
+static void query_reports(struct step_ctx *ctx, size_t awaited, struct server_names *heard,
                           struct origin_replicas *out)
 {
     struct api_reply reply = {0};
@@ -106,8 +112,8 @@ static void query_reports(struct step_ctx *ctx, struct server_names *heard,
                                         .is_shared = true,
                                         .subject = SYS_PING_JSZ,
                                         .body = body,
-                                        .reply_count = heard->count,
-                                        .wait_ns = heard->count > 0 ? REPORTS_NS : SILENCE_NS};
+                                        .reply_count = awaited,
+                                        .wait_ns = awaited > 0 ? REPORTS_NS : SILENCE_NS};
     if (api_read(ctx->api, &request, &reply, NULL) == ST_OK) {
         for (struct json_lines lines = json_lines(json_span_buf(&reply.body));
              json_lines_next(&lines);) {
@@ -130,33 +136,59 @@ static bool may_be_cut_off(const struct step_ctx *ctx, const struct origin_repli
     return found->holding.count + quorum <= replicas && found->responding.count + quorum <= servers;
 }
 
+static bool is_quorum(const struct step_ctx *ctx, const struct origin_replicas *found)
+{
+    return 2 * found->holding.count > json_u64(step_planned(ctx, PLAN_ORIGIN), "replicas");
+}
+
 enum step_check origin_query_replicas(struct step_ctx *ctx, struct origin_replicas *out)
 {
     struct server_names heard = {0};
     struct api_reply leader = {0};
     struct json_span meta = step_query_meta(ctx, &leader);
-    *out = (struct origin_replicas){0};
     add_heard(ctx, meta, &heard);
+    bool skips_late = out->is_quorum && out->has_leader && has_name(&heard, out->late);
+    *out = (struct origin_replicas){0};
     api_reply_end(&leader);
     if (meta.length == 0) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "the meta leader does not respond");
     }
-    query_reports(ctx, &heard, out);
+    query_reports(ctx, heard.count - (skips_late ? 1 : 0), &heard, out);
+    out->is_quorum = is_quorum(ctx, out);
     const char *late = find_missing(&heard, &out->responding);
     text_copy(out->late, sizeof(out->late), late != NULL ? late : "");
     out->may_be_cut_off = may_be_cut_off(ctx, out);
     return STEP_CHECK_YES;
 }
 
-enum step_check origin_check_fenced(struct step_ctx *ctx, const struct origin_replicas *replicas)
+/* A late server may still answer for a stream that it leads, such as one with a single replica. */
+static void query_late_leader(struct step_ctx *ctx, struct origin_replicas *replicas)
 {
+    struct api_reply info = {0};
+    if (step_query_stream(ctx, ctx->step->stream, &info) == STEP_CHECK_YES &&
+        json_is_text(json_span_buf(&info.body), "cluster.leader", replicas->late)) {
+        add_name(&replicas->responding, replicas->late);
+        take_replica(replicas->late, json_span_buf(&info.body), replicas);
+        replicas->is_quorum = is_quorum(ctx, replicas);
+        replicas->may_be_cut_off = may_be_cut_off(ctx, replicas);
+    }
+    api_reply_end(&info);
+}
+
+enum step_check origin_query_fenced(struct step_ctx *ctx, struct origin_replicas *replicas)
+{
+    if (origin_query_replicas(ctx, replicas) != STEP_CHECK_YES) {
+        return STEP_CHECK_NO_RESPONSE;
+    }
+    if (replicas->late[0] != '\0' && !replicas->has_leader) {
+        query_late_leader(ctx, replicas);
+    }
     if (replicas->unfenced[0] != '\0') {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE,
                            "%s has not applied the fence; if it never does, stop that server",
                            replicas->unfenced);
     }
-    bool has_all = replicas->holding.count >= json_u64(step_planned(ctx, PLAN_ORIGIN), "replicas");
-    if (replicas->late[0] != '\0' && !has_all) {
+    if (replicas->late[0] != '\0' && !(replicas->is_quorum && replicas->has_leader)) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE,
                            "%s is running, and has not reported the fence; if it never does, stop "
                            "that server",

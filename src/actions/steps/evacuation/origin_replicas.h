@@ -18,16 +18,18 @@ struct origin_replicas {
     struct server_names responding, holding; /* the latter have a replica */
     char unfenced[JSZ_NAME_BYTES]; /* a server whose replica lacks the fence; "" if none */
     char late[JSZ_NAME_BYTES];     /* a server that others hear from, and that has not reported */
-    bool has_leader;
+    bool has_leader, is_quorum;    /* among the replicas that have reported */
     bool may_be_cut_off;           /* the replicas that have not reported may be a quorum */
     uint64_t last_seq, leader_seq; /* the highest of any replica, and the leader's */
 };
 
-/* YES, or NO_RESPONSE without a meta leader. It waits for each server that this one hears from. */
+/* YES, or NO_RESPONSE without a meta leader. It waits a few seconds for each server that is alive.
+ * `out` is zeroed, or an earlier result: a server that was late then is awaited only if it is needed. */
 enum step_check origin_query_replicas(struct step_ctx *ctx, struct origin_replicas *out);
 
-/* YES if each replica that may be elected shows the fence; else NO_RESPONSE, and ctx->text says why. */
-enum step_check origin_check_fenced(struct step_ctx *ctx, const struct origin_replicas *replicas);
+/* The same, but YES only if each replica that has reported shows the fence, and no late one matters.
+ * Otherwise NO_RESPONSE, and ctx->text says why. */
+enum step_check origin_query_fenced(struct step_ctx *ctx, struct origin_replicas *replicas);
 
 /* YES if the watcher of each server that has a replica keeps links to its files. */
 enum step_check origin_check_watchers(struct step_ctx *ctx, const struct origin_replicas *replicas);

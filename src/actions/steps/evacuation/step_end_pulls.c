@@ -156,7 +156,7 @@ static enum fs_status keep_positions(struct step_ctx *ctx, struct json_span list
 /* A list of consumers without leaders takes the servers 4 s. */
 static bool may_have_leaders(struct step_ctx *ctx)
 {
-    struct origin_replicas replicas;
+    struct origin_replicas replicas = {0};
     if (origin_query_replicas(ctx, &replicas) != STEP_CHECK_YES) {
         return true;
     }

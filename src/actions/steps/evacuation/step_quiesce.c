@@ -1,7 +1,7 @@
 /*
  * step_quiesce.c - QUIESCE: wait until no quorum of a fenced origin can accept a write, and drain it.
  *
- * Rules: a replica that lacks the fence may be elected later, so each one that is alive must show it.
+ * Rules: a replica that lacks the fence may be elected later, so each one that reports must show it.
  *        If the silent ones are a quorum, the guards must confirm their death.
  *        A slow leader may still acknowledge a write after the drain. ERASE copies such messages.
  * See:   origin_replicas.c; core/plan/promotion/plan_evacuate.c
@@ -17,6 +17,7 @@
 struct step_quiesce {
     int64_t since_ns; /* since when the fenced origin is known to end at last_seq; 0 never */
     uint64_t last_seq;
+    struct origin_replicas replicas;
 };
 
 static enum step_check check_dead(struct step_ctx *ctx)
@@ -48,7 +49,8 @@ static enum step_check check_drained(struct step_ctx *ctx, const struct origin_r
         return report_stall(ctx, "the origin has no leader to drain it");
     }
     if (state->since_ns == 0 || state->last_seq != replicas->last_seq) {
-        *state = (struct step_quiesce){clock_mono_ns(), replicas->last_seq};
+        state->since_ns = clock_mono_ns();
+        state->last_seq = replicas->last_seq;
     }
     if (step_query_expected_state(ctx, &mirror) != STEP_CHECK_YES) {
         return STEP_CHECK_NO_RESPONSE;
@@ -77,21 +79,21 @@ static enum step_check check_drained(struct step_ctx *ctx, const struct origin_r
 
 static enum step_check check_quiet(struct step_ctx *ctx)
 {
-    struct origin_replicas replicas;
+    struct origin_replicas *replicas = &((struct step_quiesce *)ctx->state)->replicas;
     int64_t asked_ns = clock_mono_ns();
-    enum step_check checked = origin_query_replicas(ctx, &replicas);
-    checked = checked == STEP_CHECK_YES ? origin_check_fenced(ctx, &replicas) : checked;
+    enum step_check checked = origin_query_fenced(ctx, replicas);
     if (checked != STEP_CHECK_YES) {
         return checked;
     }
     if (step_has_planned(ctx, PLAN_CATCH_UP)) {
-        return check_drained(ctx, &replicas, asked_ns);
+        return check_drained(ctx, replicas, asked_ns);
     }
-    if (replicas.may_be_cut_off && check_dead(ctx) != STEP_CHECK_YES) {
+    if (replicas->may_be_cut_off && check_dead(ctx) != STEP_CHECK_YES) {
         return STEP_CHECK_NO_RESPONSE;
     }
-    return step_report(ctx, STEP_CHECK_YES, "%zu replica%s the fence, and no other one is alive",
-                       replicas.holding.count, replicas.holding.count == 1 ? " shows" : "s show");
+    return step_report(ctx, STEP_CHECK_YES,
+                       "%zu replica%s the fence, and no other one leads the stream",
+                       replicas->holding.count, replicas->holding.count == 1 ? " shows" : "s show");
 }
 
 const struct step_ops step_ops_quiesce = {

@@ -226,9 +226,8 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
 static enum fs_status save_sick_origin(struct step_ctx *ctx, bool *responds,
                                        struct api_reply *reply, struct err *err)
 {
-    struct origin_replicas replicas;
-    enum step_check checked = origin_query_replicas(ctx, &replicas);
-    checked = checked == STEP_CHECK_YES ? origin_check_fenced(ctx, &replicas) : checked;
+    struct origin_replicas replicas = {0};
+    enum step_check checked = origin_query_fenced(ctx, &replicas);
     *responds = checked != STEP_CHECK_YES || replicas.responding.count > 0;
     if (checked != STEP_CHECK_YES || !*responds) {
         return step_require(ctx, checked, err);

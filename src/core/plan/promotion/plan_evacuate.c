@@ -1,8 +1,9 @@
 /*
  * plan_evacuate.c - the verb `evacuate`: a failover from a region that is sick but responds.
  *
- * How:   the failover's steps, with two more. QUIESCE follows each fence, and replaces the proof of
- *        death. END_PULLS precedes each delete, because the origin's clients are still connected.
+ * How:   the failover's steps, with three more. SHED_LEADERS precedes each fence. QUIESCE follows
+ *        it, and replaces the proof of death.
+ *        END_PULLS precedes each delete, because the origin's clients are still connected.
  * Rules: an origin that works is drained, and loses nothing. A drain that stalls leaves it fenced,
  *        by which the next plan knows to state its loss instead.
  * See:   plan_promote.c; docs/guide/evacuate.md; tests/unit/core/plan/promotion/test_plan_evacuate.c
@@ -128,6 +129,21 @@ void plan_put_origin_servers(struct plan_ctx *ctx, const struct plan_stream *str
                             JSON_UINT("replicas", replicas > 0 ? replicas : 1),
                             JSON_BOOL("is_drained", stream->naming.is_drained),
                             JSON_BOOL("needs_watchers", stream->naming.tail == PLAN_TAIL_GATE)));
+}
+
+/* Step down the leaders of the origin and its consumers, if they are on a server that is slow to report. */
+DEFINE_STEP_KIND(shed_leaders, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE, .traits = 0);
+
+void plan_add_shedding(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    if (stream->naming.is_drained && !stream->is_promoted) {
+        struct plan_step *step =
+            STEP_OF(ctx, stream, DO_SHED_LEADERS, "shed-leaders", "move the leaders of ",
+                    stream->origin, " off a slow server");
+        step->stream = stream->origin;
+        step->undo = "nothing to undo";
+        plan_put_origin_servers(ctx, stream, step);
+    }
 }
 
 /* Wait until each replica that can be elected shows the fence, and with PLAN_CATCH_UP for the mirror. */

@@ -23,7 +23,8 @@ const char *plan_find_unwatched(const struct model *model, uint32_t from);
 bool plan_take_stay(struct plan_ctx *ctx, const struct stream_row *origin,
                     const struct stream_fate *fate);
 
-/* Between the origin's fence and the promotion. */
+/* Before the origin's fence, and between that and the promotion. */
+void plan_add_shedding(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_quiesce(struct plan_ctx *ctx, const struct plan_stream *stream);
 
 /* Before the origin's delete. The first call only closes its consumers, and the second waits. */

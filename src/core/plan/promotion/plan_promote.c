@@ -503,6 +503,7 @@ static void add_evacuations(struct plan_ctx *ctx)
         const struct plan_stream *stream = &plan->streams[one.first];
         if (plan_needs_fence(plan, stream)) {
             has_fence = true;
+            plan_add_shedding(ctx, stream);
             plan_add_fence(ctx, stream, false);
             plan_add_quiesce(ctx, stream);
         }

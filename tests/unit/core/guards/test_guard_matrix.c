@@ -72,6 +72,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_VERIFY] = "",
     [DO_UNFENCE] = "6 8 15 21 22 61",
     [DO_DRAIN] = "",
+    [DO_SHED_LEADERS] = "6 15 21 22",
     [DO_QUIESCE] = "",
     [DO_END_PULLS] = "6 15 21 22",
     [DO_COPY] = "6 15 21 22 26",
