@@ -19,7 +19,7 @@ ORDER = [line for line in (pathlib.Path(__file__).parent / "order.txt").read_tex
 # The largest folders have the same subfolders, by feature. Those share their folder's place in the order.
 BY_FEATURE = {"core/health", "core/plan", "core/guards", "actions/steps"}
 FEATURES = {"consumers", "custom", "dns", "domains", "kubernetes", "limits", "logins", "loss", "mirrors", "moves", "names",
-            "promotion", "recovery", "regions", "rehearsal", "sourcing"}
+            "evacuation", "promotion", "recovery", "regions", "rehearsal", "sourcing"}
 
 # What each module may use directly. It may also use all that those may use.
 DIRECT = {

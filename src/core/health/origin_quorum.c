@@ -12,9 +12,11 @@
 #include "core/health/regions/hold_served.h"
 #include "farshore/base/text.h"
 #include "farshore/core/util/wide.h"
-#include "farshore/core/views/view_kept.h"
 #include "judge.h"
 #include "stream_quorum.h"
+
+#define HEARTBEAT_NS                                                                               \
+    (30 * NS_PER_S) /* the observer writes one every 10 s, which is read as often */
 
 bool server_is_silent(const struct server_row *server)
 {
@@ -131,14 +133,13 @@ static int64_t silence_of(const struct model *model, const struct server_row *se
 
 int64_t servers_silent_ns(const struct model *model, uint32_t region)
 {
-    struct observer_view observer;
+    bool has_observer = model->observer.mono_ns != NEVER &&
+                        model_age(model, model->observer.mono_ns) <= HEARTBEAT_NS;
     int64_t least_ns = INT64_MAX;
-    view_observer(model, &observer);
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *server = &model->servers[i];
         if (is_member_in(model, i, region) && is_lost(model, server)) {
-            least_ns =
-                wide_least(least_ns, silence_of(model, server, observer.state == OBSERVER_ALIVE));
+            least_ns = wide_least(least_ns, silence_of(model, server, has_observer));
         }
     }
     return least_ns != INT64_MAX ? least_ns : observed_ns(model);

@@ -147,13 +147,19 @@ enum step_check origin_query_replicas(struct step_ctx *ctx, struct origin_replic
     struct api_reply leader = {0};
     struct json_span meta = step_query_meta(ctx, &leader);
     add_heard(ctx, meta, &heard);
-    bool skips_late = out->is_quorum && out->has_leader && has_name(&heard, out->late);
-    *out = (struct origin_replicas){0};
     api_reply_end(&leader);
     if (meta.length == 0) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "the meta leader does not respond");
     }
-    query_reports(ctx, heard.count - (skips_late ? 1 : 0), &heard, out);
+    char skipped[JSZ_NAME_BYTES];
+    text_copy(skipped, sizeof(skipped), out->is_quorum && out->has_leader ? out->late : "");
+    /* A new meta leader has not heard from every server yet, so the replicas may name more. */
+    size_t awaited = 0;
+    do {
+        awaited = heard.count;
+        *out = (struct origin_replicas){0};
+        query_reports(ctx, awaited - (has_name(&heard, skipped) ? 1 : 0), &heard, out);
+    } while (heard.count > awaited && find_missing(&heard, &out->responding) != NULL);
     out->is_quorum = is_quorum(ctx, out);
     const char *late = find_missing(&heard, &out->responding);
     text_copy(out->late, sizeof(out->late), late != NULL ? late : "");
