@@ -152,7 +152,7 @@ def dying(*programs):
         site.kill("east")
         hold.release()
         check("the run stops without a meta quorum", command.wait().code == STOPPED, command.text)
-        site.expect_next("failover")
+        site.expect_next("then fail over from east")
         command = site.machine().begin("failover", waive=[*WAIVE, "G4", "G71"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
         check("a failover finishes it", command.code == DONE, command.text)
         site.check_evacuated()
