@@ -53,7 +53,7 @@ class Words(unittest.TestCase):
         """The verbs are those that the parser knows, and the lists fit a terminal."""
         known = re.search(r"needs one verb: (.*)", run("plan").stderr)[1].replace(" or ", ", ").split(", ")
         for command in ("plan", "run"):
-            self.assertEqual(verbs_of(command)[:5], ["failover", "return", "reconcile", "failback", "switchover"])
+            self.assertEqual(verbs_of(command)[:6], ["failover", "evacuate", "return", "reconcile", "failback", "switchover"])
             self.assertCountEqual(verbs_of(command), known)
             self.assertEqual(run(command, "nonsense", "--help").stdout, run("help", command).stdout)
         for topic in ([], ["plan"], ["run"]):
@@ -74,14 +74,15 @@ class Words(unittest.TestCase):
 
     def test_a_verb_takes_the_options_of_its_help(self):
         """An option is refused for exactly the verbs whose help omits it."""
-        moves, names = "failover, switchover and failback", "failover, switchover, reconcile, demote and failback"
-        owners = {"--region": "return", "--mirror": "promote, failover, switchover and reclaim", "--create-empty": "failover",
-                  "--stream-config": "fence, unfence, reopen, promote, consumers, failover and reclaim",
-                  "--except": "failover, switchover, demote and failback",
-                  "--import": "reconcile, demote and failback", "--unknown-floors": "consumers, failover and reclaim",
+        moves, names = "failover, evacuate, switchover and failback", "failover, evacuate, switchover, reconcile, demote and failback"
+        owners = {"--region": "return", "--mirror": "promote, failover, evacuate, switchover and reclaim", "--create-empty": "failover",
+                  "--stream-config": "fence, unfence, reopen, promote, consumers, failover, evacuate and reclaim",
+                  "--except": "failover, evacuate, switchover, demote and failback",
+                  "--import": "reconcile, demote and failback", "--unknown-floors": "consumers, failover, evacuate and reclaim",
                   "--without-dns": moves, "--without-kubernetes": moves, "--without-steps": moves, "--max-erase": "repair",
-                  "--without-workloads": "failover", "--keep-removed": "failover and reclaim", "--skip-finished": "reconcile, demote and failback",
-                  "--backup": "failover, switchover, failback and restore", "--keep-names": names, "--no-keep-names": names}
+                  "--without-workloads": "failover and evacuate", "--keep-removed": "failover, evacuate and reclaim",
+                  "--skip-finished": "reconcile, demote and failback", "--backup": "failover, evacuate, switchover, failback and restore",
+                  "--keep-names": names, "--no-keep-names": names}
         values = {"--recipe": "restore", "--unknown-floors": "skip", "--for": "1s"}
         every = options_in(run("help", "plan").stdout)
         listed = {verb: options_in(run("help", "plan", verb).stdout) for verb in verbs_of("plan")}
