@@ -9,7 +9,9 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/advice/view_outage.h"
 #include "farshore/core/advice/view_ways.h"
+#include "farshore/core/health/view_alarms.h"
 #include "farshore/report/plan_summary.h"
 
 /* The first clause of each row is enough to choose a way. Its own form has the rest. */
@@ -101,6 +103,18 @@ static bool is_way_out(enum plan_verb shown)
     return shown == VERB_SWITCHOVER; /* no way, but the verb that people try first */
 }
 
+/* A dead region leaves no choice, and neither does a failover that has moved some of its streams. */
+static bool is_failover_only_way(const struct model *model, const struct ways_view *ways)
+{
+    struct step_view step;
+    struct alarms_view alarms;
+    struct outage_view outage;
+
+    view_situation(model, &step, &alarms, &outage);
+    return ways->cheapest == WAY_FAILOVER ||
+           (ways->cheapest == WAY_WAIT && outage.failed_over_to != NULL);
+}
+
 void way_lines_add(const struct plan_job *job, struct ui_form *summary)
 {
     struct ways_view ways = {0};
@@ -110,8 +124,8 @@ void way_lines_add(const struct plan_job *job, struct ui_form *summary)
     if (is_way_out(job->request.verb)) {
         view_ways(job->model, &ways);
     }
-    /* A dead region leaves no choice, and its form must stay short. */
-    bool is_only_way = ways.cheapest == WAY_FAILOVER && job->request.verb == VERB_FAILOVER;
+    bool is_only_way =
+        job->request.verb == VERB_FAILOVER && is_failover_only_way(job->model, &ways);
     if (ways.region == NULL || is_only_way || summary->line_count + 1 + WAYS >= FORM_LINES) {
         return;
     }
