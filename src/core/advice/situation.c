@@ -422,6 +422,14 @@ static bool is_gated(const struct model *model, const struct stream_row *row, ui
            !json_is_text(json_span_text(row->raw_config), "storage", "memory");
 }
 
+/* An evacuation that drains a stream leaves a whole record, so no folder has anything to add. */
+static bool is_whole(const struct model *model, const struct stream_row *row)
+{
+    struct tail_record record;
+    return unrecovered_read_record(model, row, &record) && record.is_reconciled &&
+           record.is_imported && tail_record_state(&record) == TAIL_WHOLE;
+}
+
 /* No run reconciles the tail mirror of a stream that its owner has deleted. `check` reports it. */
 static bool has_origin(const struct model *model, const struct stream_row *tail)
 {
@@ -449,7 +457,7 @@ static void read_displaced(const struct model *model, struct situation *out)
         home->successor = here;
         home->successor_at_ns = wide_later(home->successor_at_ns, row->created_ns);
         count_stream(&home->displaced, row->stream);
-        if (is_gated(model, row, former)) {
+        if (is_gated(model, row, former) && !is_whole(model, row)) {
             count_stream(&home->set_aside, row->stream);
         }
         uint32_t holder = unrecovered_holder(model, row);

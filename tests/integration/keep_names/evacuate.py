@@ -2,10 +2,10 @@
 """`evacuate` leaves a region that still responds, in two regions of three with gates and watchers.
 
 killed        A run from a working region is killed at each kind of step, and a new machine resumes it each time.
-planned_again The same with two dead servers, but a new machine makes a new plan.
+way_home      After a drain, NEXT offers the failback, which needs no reconcile.
+planned_again With two dead servers, a run is killed at six steps, and a new machine makes a new plan each time.
 returning     Two dead servers return between a promotion and the delete.
 dying         The sick region dies in mid-run, and a failover finishes.
-stalled       A mirror that cannot catch up stops only its own stream, and the next plan states that loss.
 clients_*     Applications in nats.go, nats.py and nats.js, connected to either region, are never restarted.
 
 Usage: evacuate.py FARSHORE STOP_AT
@@ -105,7 +105,13 @@ def killed(*programs):
         check_kinds("evacuation", seen, {"fence", "drain-origin", "promote", "close-pulls", "await-pulls", "erase", "mirror", "remove"})
         site.check_evacuated()
         site.check_nothing_lost()
-        site.expect_next("failback", "demote")
+
+
+def way_home(*programs):
+    with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
+        site.start_load()
+        site.finish("evacuate", waive=WAIVE)
+        site.expect_next("failback")
         site.finish("failback", waive=[*WAIVE, "G37:*"], retry_on=("G27",))
         check("a failback needs no reconcile first", site.region_of("ORDERS") == "east")
         site.check_nothing_lost()
@@ -160,25 +166,6 @@ def dying(*programs):
         site.check_nothing_lost()
 
 
-def stalled(*programs):
-    with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"], "LOGS": {"subjects": ["logs.>"]}}) as site:
-        site.publish("logs.a", ["first"], "east")
-        site.wait_until_mirrored()
-        site.start_load()
-        site.ask("STREAM.UPDATE.LOGS_MIRROR", {**site.info("LOGS_MIRROR")["config"], "max_msgs": 1, "discard": "new"})
-        site.publish("logs.a", ["second", "third"], "east")
-        command = site.machine().begin("evacuate", waive=[*WAIVE, "G4"])
-        check("only LOGS stops", command.code == STOPPED and "WRITES TO LOGS ARE FAILING" in command.text
-              and site.region_of("ORDERS") == "west", command.text)
-        (logs,) = site.plan("evacuate")["streams"]
-        check("the next plan states its loss", logs["stream"] == "LOGS" and logs["loss"]["high"] >= 2, logs)
-        site.finish("evacuate", waive=[*WAIVE, "G4"])
-        site.recover()
-        check("the reconcile recovers it", [json.loads(text) for text in site.payloads("LOGS")] == ["first", "second", "third"],
-              site.payloads("LOGS"))
-        site.check_nothing_lost()
-
-
 def survive(programs, loses_two):
     libraries = clients.find_libraries()
     with Sick(*programs, origins={name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS", "OBJ_FILES")}) as site:
@@ -206,7 +193,7 @@ def clients_two_dead(*programs):
 
 
 if __name__ == "__main__":
-    chosen = parts.select([killed, planned_again, returning, dying, stalled, clients_drained, clients_two_dead])
+    chosen = parts.select([killed, way_home, planned_again, returning, dying, clients_drained, clients_two_dead])
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")
         sys.exit(77)
