@@ -9,6 +9,7 @@
 
 #include "core/health/judge.h"
 #include "core/health/loss/loss.h"
+#include "core/health/mirrors/mirror_severity.h"
 #include "core/health/mirrors/origin_break.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
@@ -66,6 +67,7 @@ void view_mirror_brief(const struct model *model, size_t mirror_index, struct mi
         .region = mirror->region != ROW_NONE ? model->regions[mirror->region].name : NULL,
         .stream_index = row->stream,
         .state = row->state,
+        .severity = mirror_severity(model, row),
         .is_healthy = row->state == MIRROR_CAUGHT_UP && !origin->is_unprotected &&
                       loss_of_holes(model, row) <= 0};
 }

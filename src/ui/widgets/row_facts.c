@@ -85,6 +85,7 @@ static void add_mirror(const struct model *model, struct mirror_rows *rows, uint
                                       .kind = ROW_OF_MIRROR,
                                       .index = index,
                                       .state = view.state,
+                                      .severity = view.severity,
                                       .merit = is_interim ? MERIT_INTERIM : MERIT_MIRROR,
                                       .is_healthy = view.is_healthy,
                                       .is_interim = is_interim});
@@ -111,6 +112,7 @@ static void add_source(const struct model *model, struct mirror_rows *rows, uint
                                       .kind = ROW_OF_SOURCE,
                                       .index = index,
                                       .state = view.state,
+                                      .severity = severity_of_mirror(view.state),
                                       .merit = view.is_local ? MERIT_LOCAL_SOURCE : MERIT_SOURCE,
                                       .is_healthy = view.state == MIRROR_CAUGHT_UP &&
                                                     !view.is_origin_replaced});

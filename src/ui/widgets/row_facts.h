@@ -14,6 +14,7 @@ struct row_copy {
     enum stream_row_kind kind; /* ROW_OF_STREAM: there is none */
     uint32_t index;
     enum mirror_state state;
+    enum severity severity;
     uint8_t merit;   /* the highest is shown */
     bool is_healthy; /* caught up, and without known holes */
     bool is_interim;

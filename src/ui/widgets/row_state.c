@@ -105,10 +105,9 @@ static struct shown_state state_of_copy(const struct row_facts *facts)
     const struct row_copy *copy = &facts->copy;
     const char *flaw = flaw_of(facts);
     bool is_caught_up = copy->state == MIRROR_CAUGHT_UP;
-    struct shown_state shown = {flaw != NULL ? flaw : name_of(&names_mirror_state, copy->state),
-                                severity_of_mirror(copy->state),
-                                rank_of_fate(facts, flaw != NULL ? RANK_NOTED : RANK_HEALTHY),
-                                NULL};
+    struct shown_state shown = {
+        flaw != NULL ? flaw : name_of(&names_mirror_state, copy->state), copy->severity,
+        rank_of_fate(facts, flaw != NULL ? RANK_NOTED : RANK_HEALTHY), NULL};
 
     if (is_caught_up && (facts->fate.level > FATE_NOTE || !copy->is_healthy)) {
         shown.severity = SEV_WARN;

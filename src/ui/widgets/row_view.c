@@ -121,7 +121,11 @@ enum theme_role row_spark_role(const struct row_view *view)
 {
     bool is_lagging =
         view->numbers.lag_msgs.trust == TRUST_OK && view->numbers.state != MIRROR_CAUGHT_UP;
-    return is_lagging ? role_of_severity(severity_of_mirror(view->numbers.state)) : ROLE_SPARK;
+    enum severity severity = severity_of_mirror(view->numbers.state);
+    if (severity == SEV_CRIT && view->row->severity == SEV_WARN) {
+        severity = SEV_WARN; /* the bars are never louder than the state */
+    }
+    return is_lagging ? role_of_severity(severity) : ROLE_SPARK;
 }
 
 const char *row_break_text(enum origin_break origin_break)

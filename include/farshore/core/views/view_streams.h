@@ -46,7 +46,8 @@ struct mirror_brief {
     const char *region;  /* NULL: not seen */
     size_t stream_index; /* the mirror's own, of view_stream() */
     enum mirror_state state;
-    bool is_healthy; /* caught up, protected, and without known holes */
+    enum severity severity; /* of the state; a brief stall is only a warning */
+    bool is_healthy;        /* caught up, protected, and without known holes */
 };
 void view_mirror_brief(const struct model *model, size_t mirror_index, struct mirror_brief *out);
 

@@ -18,6 +18,7 @@
 #include "core/health/stream_life.h"
 #include "core/model/model_impl.h"
 #include "farshore/core/util/wide.h"
+#include "mirror_severity.h"
 #include "shortfall.h"
 
 #define CONNECTING_NS (10 * NS_PER_S) /* for a new mirror to reach its origin */
@@ -237,6 +238,21 @@ static bool is_withheld(const struct model *model, const struct mirror_row *row)
             model_age(model, row->since.mono_ns) < MISSES * interval);
 }
 
+static bool is_in_dying_region(const struct model *model, uint32_t stream)
+{
+    uint32_t region = model->streams[stream].region;
+    return region != ROW_NONE && judge_is_dying(&model->regions[region]);
+}
+
+enum severity mirror_severity(const struct model *model, const struct mirror_row *row)
+{
+    enum severity severity = severity_of_mirror(row->state);
+    bool is_brief = severity == SEV_CRIT && row->attention.is_quiet &&
+                    !is_in_dying_region(model, row->origin) &&
+                    !is_in_dying_region(model, row->stream);
+    return is_brief ? SEV_WARN : severity;
+}
+
 void judge_mirror(struct model *model, uint32_t mirror)
 {
     struct mirror_row *row = &model->mirrors[mirror];
@@ -258,7 +274,7 @@ void judge_mirror(struct model *model, uint32_t mirror)
         return;
     }
     struct change_row *line =
-        CHANGE_OF(model, TOPIC_MIRROR_STATE, severity_of_mirror(state), "mirror ",
+        CHANGE_OF(model, TOPIC_MIRROR_STATE, mirror_severity(model, row), "mirror ",
                   model->streams[row->stream].stream, "  ", name_of(&names_mirror_state, logged),
                   " -> ", name_of(&names_mirror_state, state));
     run_effect_note(model, line, EFFECT_MIRROR_STATE, row->stream);
@@ -271,5 +287,12 @@ void judge_mirror_attention(struct model *model, uint32_t mirror)
     bool is_intended = has_warning && model_age(model, row->since.mono_ns) <= RUN_STALL_MOST_NS &&
                        !is_silent_too_long(model, row) &&
                        run_explains(model, EFFECT_MIRROR_STATE, row->stream);
+    enum severity before = mirror_severity(model, row);
     attention_update(&row->attention, model->mono_ns, has_warning && !is_intended);
+    bool is_logged = row->logged_state == 0 && model->streams[row->stream].gone_mono_ns == NEVER;
+    if (is_logged && mirror_severity(model, row) > before) {
+        (void)CHANGE_OF(model, TOPIC_MIRROR, SEV_CRIT, "mirror ",
+                        model->streams[row->stream].stream, "  is still ",
+                        name_of(&names_mirror_state, row->state));
+    }
 }

@@ -10,6 +10,7 @@
 #include "farshore/core/advice/view_incident.h"
 #include "farshore/core/events/snapshot.h"
 #include "farshore/core/views/view_run.h"
+#include "farshore/core/views/view_streams.h"
 #include "support/core/names_world.h"
 
 static const char *const no_steps[] = {NULL};
@@ -385,6 +386,13 @@ static bool has_mirror_warning(void)
     return view_mirror_warning(world.model, &state) > 0;
 }
 
+static enum severity severity_of_first_mirror(void)
+{
+    struct mirror_brief mirror;
+    view_mirror_brief(world.model, 0, &mirror);
+    return mirror.severity;
+}
+
 static void a_stall_deserves_attention_after_ten_seconds(void **state)
 {
     (void)state;
@@ -393,8 +401,13 @@ static void a_stall_deserves_attention_after_ten_seconds(void **state)
     pass(8);
     assert_int_equal(world_mirror_view(&world, "APP", "ORDERS_MIRROR").state, MIRROR_STALLED);
     assert_false(has_mirror_warning());
+    expect_one_line("CAUGHT UP -> STALLED", SEV_WARN);
+    assert_int_equal(severity_of_first_mirror(), SEV_WARN);
     pass(6);
     assert_true(has_mirror_warning());
+    assert_int_equal(severity_of_first_mirror(), SEV_CRIT);
+    pass(60);
+    expect_one_line("ORDERS_MIRROR  is still STALLED", SEV_CRIT);
 }
 
 static enum mirror_state state_after_silence(int64_t seconds)
