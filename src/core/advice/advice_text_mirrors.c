@@ -9,6 +9,7 @@
 #include "core/model/model_impl.h"
 #include "core/util/shell_word.h"
 #include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/health/fate.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_kept.h"
 
@@ -17,6 +18,18 @@ static bool is_work_queue(const struct model *model, const struct coverage_view 
 {
     uint32_t at = model != NULL ? model_find_stream(model, bare->account, bare->stream) : ROW_NONE;
     return at != ROW_NONE && model->streams[at].traits.is_work_queue;
+}
+
+static bool is_small_queue(const struct model *model, const struct coverage_view *bare)
+{
+    if (!is_work_queue(model, bare)) {
+        return false;
+    }
+    const struct fate_options options = fate_as_configured(model);
+    struct stream_fate fate;
+    return stream_fate(model, model_find_stream(model, bare->account, bare->stream), &options,
+                       &fate) &&
+           fate.emptied == EMPTY_FOR_LIMIT;
 }
 
 void step_text_bare(const struct step_region *region, struct step_view *out)
@@ -33,6 +46,11 @@ void step_text_bare(const struct step_region *region, struct step_view *out)
                    now->coverage.bare);
     SAY(out, " in ", now->coverage.standby, ": a failover from ", region->name,
         now->coverage.bare > 1 ? " would lose all their messages" : " would lose all its messages");
+    if (is_small_queue(now->model, &now->coverage)) {
+        COST(out, "the queue's limit is too small for a mirror: raise it, install the gates, or "
+                  "list the queue in failover.accept with the risk `empty`");
+        return;
+    }
     if (observer.warnings[WARNING_NO_ROOM] != NULL) {
         COST(out, "the observer's budget is used up: raise the account's limit or "
                   "copies.auto_mirror_share, or ");

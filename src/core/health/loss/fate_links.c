@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/recovery/moved.h"
 #include "core/health/stream_life.h"
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
@@ -131,6 +132,16 @@ static bool has_other_account(const struct model *model, const char *account)
     return false;
 }
 
+/* No team has chosen to empty a queue that is too small for a mirror. Only gates save its jobs, from disk. */
+static bool is_lost_whole(const struct model *model, const struct stream_row *row,
+                          const struct stream_fate *fate)
+{
+    if (fate->emptied == EMPTY_FOR_LIMIT) {
+        return row->traits.is_in_memory || !moved_has_gates(model, row->region);
+    }
+    return fate->action == FATE_LOSE && !fate->is_recent && !fate->is_loss_accepted;
+}
+
 void view_coverage(const struct model *model, struct coverage_view *out)
 {
     const struct fate_options options = fate_as_configured(model);
@@ -140,8 +151,7 @@ void view_coverage(const struct model *model, struct coverage_view *out)
                     judge_has_reported(model, model_find_region(model, options.to));
     for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
         if (model->streams[i].bare_mono_ns != NEVER && stream_fate(model, i, &options, &fate) &&
-            fate.action == FATE_LOSE && !fate.is_recent && !fate.is_loss_accepted &&
-            out->bare++ == 0) {
+            is_lost_whole(model, &model->streams[i], &fate) && out->bare++ == 0) {
             out->account = fate.account;
             out->stream = fate.stream;
             out->shown_account = has_other_account(model, fate.account) ? fate.account : NULL;

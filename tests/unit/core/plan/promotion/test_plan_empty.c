@@ -12,6 +12,7 @@
 #include "farshore/core/formats/home_marker.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/guards/guard.h"
+#include "farshore/core/problems/problem_list.h"
 #include "support/core/plan_world.h"
 
 #define CONFIG(more) "{\"name\":\"X\",\"subjects\":[\"s.X\"],\"num_replicas\":3," more "}"
@@ -223,6 +224,32 @@ static void gates_make_the_loss_recoverable(void **state)
     make();
     expect("G54:X", GUARD_GO, "the gates set them aside");
     assert_int_equal(plan->streams[0].naming.unrecoverable, 0);
+}
+
+static bool has_no_mirror_problem(void)
+{
+    static struct problem_list list;
+    world_seconds(&world, 2);
+    view_problems(world.model, &list);
+    return problems_find(&list, &problem_no_mirror) != NULL;
+}
+
+static void a_small_queue_is_a_problem_unless_gates_save_it_or_the_team_accepts_it(void **state)
+{
+    (void)state;
+    put_stream("X", 0, CONFIG("\"retention\":\"workqueue\",\"max_msgs\":60"));
+    assert_int_equal(fate_of("X").emptied, EMPTY_FOR_LIMIT);
+    assert_true(has_no_mirror_problem());
+    configure("60:APP/X", NULL);
+    assert_false(has_no_mirror_problem());
+    configure(NULL, NULL);
+    world.has_gate[0] = world.has_gate[1] = TRI_YES;
+    assert_true(has_no_mirror_problem());
+    world.has_gate[2] = TRI_YES;
+    assert_false(has_no_mirror_problem());
+    put_stream("X", 0,
+               CONFIG("\"retention\":\"workqueue\",\"max_msgs\":60,\"storage\":\"memory\""));
+    assert_true(has_no_mirror_problem());
 }
 
 static void the_limit_of_an_accepted_risk_holds_in_the_fate_and_the_plan(void **state)
@@ -583,6 +610,7 @@ int main(void)
         TEST(without_a_choice_nothing_is_deleted_and_g4_offers_both),
         TEST(the_stream_opens_after_its_consumers_and_above_its_old_sequences),
         TEST(gates_make_the_loss_recoverable),
+        TEST(a_small_queue_is_a_problem_unless_gates_save_it_or_the_team_accepts_it),
         TEST(the_limit_of_an_accepted_risk_holds_in_the_fate_and_the_plan),
         TEST(a_wrong_choice_is_an_error),
         TEST(sources_resume_after_their_saved_positions_once_they_have_their_names),
