@@ -19,6 +19,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/login_refusal.h"
+#include "farshore/core/problems/problem_list.h"
 #include "farshore/core/views/state_trouble.h"
 #include "farshore/core/views/view_watchers.h"
 #include "ways.h"
@@ -635,10 +636,22 @@ static bool fits_late(const struct step_region *region)
     return region->late > 0;
 }
 
+/* False if verdict.accept names the problem. It reads the whole list, so test the state first. */
+static bool is_listed(const struct step_region *region, const struct problem_kind *kind)
+{
+    struct problem_list list;
+    if (region->now->model == NULL) {
+        return true;
+    }
+    view_problems(region->now->model, &list);
+    return problems_find(&list, kind) != NULL;
+}
+
 /* A stream that nothing in the standby copies. */
 static bool fits_bare(const struct step_region *region)
 {
-    return region->role == ROLE_PRIMARY && region->now->coverage.bare > 0;
+    return region->role == ROLE_PRIMARY && region->now->coverage.bare > 0 &&
+           is_listed(region, &problem_no_mirror);
 }
 
 static bool fits_tailless(const struct step_region *region)
@@ -711,18 +724,20 @@ static bool fits_unjudged(const struct step_region *region)
 
 static bool fits_state_trouble(const struct step_region *region)
 {
-    return region->now->model != NULL && view_state_trouble(region->now->model) != NULL;
+    return region->now->model != NULL && view_state_trouble(region->now->model) != NULL &&
+           is_listed(region, &problem_observer);
 }
 
 static bool fits_dead_observer(const struct step_region *region)
 {
-    return region->now->dead_observer != NULL;
+    return region->now->dead_observer != NULL && is_listed(region, &problem_observer);
 }
 
 static bool fits_dead_watcher(const struct step_region *region)
 {
     char warning[WATCHER_WARNING_BYTES];
-    return region->now->model != NULL && view_watcher_warning(region->now->model, warning);
+    return region->now->model != NULL && view_watcher_warning(region->now->model, warning) &&
+           is_listed(region, &problem_watchers);
 }
 
 static bool fits_paused(const struct step_region *region)
@@ -964,11 +979,7 @@ static const char *concern_of(const struct rule *rule)
         {fits_late, "a mirror's lag is over the limit"},
         {fits_held, "messages await a reconcile"},
         {fits_fenced_accident, "a mirror was promoted by accident"},
-        {fits_bare, "a stream has no mirror"},
         {fits_silent_peers, "a server does not follow the meta leader"},
-        {fits_state_trouble, "the state bucket cannot be read"},
-        {fits_dead_observer, "the observer has stopped"},
-        {fits_dead_watcher, "a watcher does not work"},
         {fits_paused, "automation is still paused"},
         {fits_tailless, "a stream has no tail mirror"},
     };

@@ -173,6 +173,18 @@ static void a_link_that_is_down_is_not_congested(void **state)
     assert_int_equal(link_out().is_congested, TRI_UNKNOWN);
 }
 
+static void a_link_that_stays_down_is_a_problem_of_its_region(void **state)
+{
+    static struct problem_list list;
+    (void)state;
+    world.is_cut[0][1] = true;
+    world_seconds(&world, 15);
+    view_problems(world.model, &list);
+    assert_true(list.shown > 0);
+    assert_ptr_equal(list.at[0].kind, &problem_region);
+    assert_non_null(strstr(list.at[0].cause, "gateway"));
+}
+
 static void a_snapshot_keeps_the_congestion(void **state)
 {
     struct strbuf lines;
@@ -242,6 +254,7 @@ int main(void)
         TEST(the_backlog_of_a_new_connection_is_unknown_until_it_is_measured),
         TEST(the_receivers_count_gives_a_backlog_before_the_first_batch_ends),
         TEST(a_link_that_is_down_is_not_congested),
+        TEST(a_link_that_stays_down_is_a_problem_of_its_region),
         TEST(a_snapshot_keeps_the_congestion),
         TEST(congestion_that_returns_is_one_problem),
     };

@@ -241,6 +241,13 @@ static void a_dead_observer_is_the_next_step_by_day(void **state)
     view_step(world.model, &next);
     assert_int_equal(next.severity, SEV_WARN);
     assert_non_null(strstr(next.text, "restart the observer on watch1"));
+    world_post(&world, &(struct event){.type = EVT_SETTINGS,
+                                       .u.settings = {.interval_ns = NS_PER_S,
+                                                      .hold_ns = 10 * NS_PER_S,
+                                                      .clear_ns = 10 * NS_PER_S,
+                                                      .accept_problems = "observer"}});
+    view_step(world.model, &next);
+    assert_true(next.severity < SEV_WARN);
 }
 
 int main(void)
