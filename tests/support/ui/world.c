@@ -31,6 +31,9 @@ void world_put(struct world *world, struct event event)
     event.seq = ++world->seq;
     event.mono_ns = world->mono_ns;
     event.at_ns = START_NS + world->mono_ns;
+    if (world->recorder.put != NULL) {
+        world->recorder.put(world->recorder.context, &event);
+    }
     model_apply(world->model, &event);
     assert_notable_streams_are_marked(world->model);
 }

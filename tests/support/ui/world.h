@@ -41,7 +41,8 @@ struct world_probe {
 
 struct world {
     struct model *model;
-    int64_t configured_ns; /* when world_start() reported the configs */
+    struct event_sink recorder; /* if set, it gets each event before the model does */
+    int64_t configured_ns;      /* when world_start() reported the configs */
     uint64_t seq;
     int64_t mono_ns;
     int regions;                /* 2 or 3 */

@@ -7,12 +7,19 @@
 #include "support/cmocka_all.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "core/problems/search.h"
 #include "farshore/core/advice/advice.h"
 #include "farshore/core/events/handover.h"
+#include "farshore/core/events/snapshot.h"
+#include "farshore/core/formats/incident.h"
 #include "farshore/core/problems/harms.h"
+#include "farshore/record/recorder.h"
+#include "farshore/replay/replay.h"
+#include "farshore/report/export.h"
 #include "farshore/report/status.h"
 #include "farshore/ui/ui.h"
 #include "farshore/webhooks/tracker.h"
@@ -31,6 +38,7 @@ static struct {
     const struct problem_kind *kind; /* NULL none */
     enum severity severity;
     uint32_t harms;
+    int64_t after_mono_ns;             /* so that a replay finds nothing before it */
     const struct problem_kind *effect; /* a second, critical problem; NULL none */
 } raised;
 
@@ -42,7 +50,8 @@ void __wrap_problems_search(const struct model *model, bool is_instant_only,
     struct problem_search search = {.model = model, .list = out, .kind = raised.kind};
     out->shown = out->count = 0;
     out->in_doubt = 0;
-    if (raised.kind == NULL || (is_instant_only && !raised.kind->is_instant)) {
+    if (raised.kind == NULL || model_mono_ns(model) < raised.after_mono_ns ||
+        (is_instant_only && !raised.kind->is_instant)) {
         return;
     }
     struct problem *problem = problem_add(&search, raised.severity, "SHOP");
@@ -60,6 +69,7 @@ void __wrap_problems_search(const struct model *model, bool is_instant_only,
 static void begin(const char *accepted)
 {
     raised.kind = raised.effect = NULL;
+    raised.after_mono_ns = 0;
     world_init(&world, 3);
     world_start(&world);
     world_put(&world, (struct event){.type = EVT_SETTINGS,
@@ -223,6 +233,137 @@ static void every_kind_reaches_every_output(void **state)
     }
 }
 
+static void write_snapshot(void *context, struct strbuf *lines)
+{
+    snapshot_write(context, lines);
+}
+
+static uint64_t digest(void *context)
+{
+    return model_digest(context);
+}
+
+static void put_in_recording(void *context, const struct event *event)
+{
+    struct event_sink sink = recorder_sink(context);
+    struct incident incident;
+    sink.put(sink.context, event);
+    if (incident_of(event, &incident)) {
+        recorder_incident(context, incident.kind, incident.text);
+    }
+}
+
+static void put_in_world(void *context, const struct event *event)
+{
+    world_put(context, *event);
+}
+
+/* Record some calm, and then the problem until it has done lasting harm. Returns its start. */
+static int64_t record_problem(const struct problem_kind *kind, const char *path)
+{
+    struct recorder *recorder = NULL;
+    begin(NULL);
+    const struct recorder_options options = {
+        .file = path,
+        .head = {.program = "farshore", .version = "1", .mode = "live"},
+        .source = {.context = world.model, .snapshot = write_snapshot, .digest = digest},
+        .limits = {.frame_ns = 5 * NS_PER_S, .snapshot_events = 1},
+        .is_hurried = true};
+    assert_int_equal(recorder_open(&options, &recorder, NULL), ST_OK);
+    world.recorder = (struct event_sink){recorder, put_in_recording};
+    world_run(&world, 5);
+    raised.after_mono_ns = world.mono_ns + 1;
+    raise_problem(kind, SEV_CRIT, HARMS_SERVICE);
+    world_run(&world, (int)(kind->webhook.after_ns / NS_PER_S));
+    harms_emit(world.model, &(struct event_sink){&world, put_in_world});
+    world_run(&world, 5);
+    assert_int_equal(recorder_close(recorder, NULL), ST_OK);
+    world_destroy(&world);
+    return list.at[0].since_at_ns;
+}
+
+static void keep_message(void *context, enum severity severity, const char *message)
+{
+    (void)severity;
+    strbuf_put(context, message);
+}
+
+static void expect_replay(const char *path, int64_t since_at_ns, bool is_incident)
+{
+    const struct replay_open_options options = {
+        .path = path, .kind = UI_REPLAY_FILE, .context = &text, .say = keep_message};
+    struct replay *replay = NULL;
+    assert_int_equal(replay_open(&options, &replay, NULL), ST_OK);
+    view_problems(replay_model(replay), &list);
+    assert_int_equal(list.count, 0);
+    strbuf_reset(&text);
+    replay_request(replay, &(struct ui_replay_request){.action = UI_REPLAY_INCIDENT, .ns = 1});
+    expect_text("the replay's next incident", is_incident ? "failure: " TEXT : "no later");
+    replay_request(replay, &(struct ui_replay_request){
+                               .action = UI_REPLAY_GO, .is_offset = true, .ns = INT64_MAX});
+    view_problems(replay_model(replay), &list);
+    assert_int_equal(list.shown, 1);
+    assert_ptr_equal(list.at[0].kind, raised.kind);
+    assert_string_equal(list.at[0].text, TEXT);
+    assert_int_equal(list.at[0].since_at_ns, since_at_ns);
+    replay_close(replay);
+}
+
+static void export_to_text(const char *path, const struct export_format *format)
+{
+    static const struct recording_report report;
+    struct export_job job = {.format = format, .file = "x.frec", .report = &report};
+    char *output = NULL;
+    size_t length = 0;
+    assert_int_equal(player_open(path, &job.player, NULL), ST_OK);
+    job.from_ns = player_first(job.player).mono_ns;
+    job.to_ns = player_last(job.player).mono_ns;
+    job.out = open_memstream(&output, &length);
+    assert_int_equal(export_run(&job, NULL), ST_OK);
+    assert_int_equal(fclose(job.out), 0);
+    strbuf_reset(&text);
+    strbuf_put(&text, output);
+    free(output);
+    player_close(job.player);
+}
+
+static void expect_post_mortem(const char *path, int64_t since_at_ns, bool is_incident)
+{
+    char start[DURATION_TEXT_BYTES], wanted[128];
+    export_to_text(path, &export_formats[0]);
+    if (is_incident) {
+        expect_text("the post-mortem", "# Post-mortem: " TEXT);
+    }
+    export_to_text(path, &export_formats[1]);
+    time_print_iso(start, since_at_ns);
+    (void)snprintf(wanted, sizeof(wanted), "\"fault\":{\"at\":\"%.19s", start);
+    expect_text("the exported JSON", is_incident ? wanted : "\"incidents\":[]");
+}
+
+/* A region's incident is made of its verdicts. The others are risks that can last for weeks. */
+static bool starts_incident(const struct problem_kind *kind)
+{
+    return kind != &problem_region && kind != &problem_check && kind != &problem_kubernetes &&
+           kind != &problem_unprotected && kind != &problem_no_mirror &&
+           kind != &problem_storage_low;
+}
+
+static void every_kind_reaches_the_replay_and_the_post_mortem(void **state)
+{
+    char folder[] = "/tmp/farshore-problems-XXXXXX", path[sizeof(folder) + 16];
+    (void)state;
+    assert_non_null(mkdtemp(folder));
+    (void)snprintf(path, sizeof(path), "%s/x.frec", folder);
+    for (const struct problem_kind *const *kind = problem_kinds; *kind != NULL; kind++) {
+        bool is_incident = starts_incident(*kind);
+        int64_t since_at_ns = record_problem(*kind, path);
+        expect_replay(path, since_at_ns, is_incident);
+        expect_post_mortem(path, since_at_ns, is_incident);
+        assert_int_equal(unlink(path), 0);
+    }
+    assert_int_equal(rmdir(folder), 0);
+}
+
 static void the_manual_lists_every_kind(void **state)
 {
     static char page[1 << 16];
@@ -369,6 +510,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(every_kind_reaches_every_output),
+        cmocka_unit_test(every_kind_reaches_the_replay_and_the_post_mortem),
         cmocka_unit_test(the_manual_lists_every_kind),
         cmocka_unit_test(each_sign_of_the_wallboard_follows_only_its_harm),
         cmocka_unit_test(a_problem_that_comes_and_goes_is_one_until_it_has_cleared),
