@@ -506,10 +506,24 @@ static size_t find_needed_fence(const struct executor *exec, size_t index)
     return fence;
 }
 
+/* The step after that fence which proves that an evacuated origin has no quorum; RUN_NONE if there is
+ * none. One that drains does not count, because later steps have built on the mirror's end. */
+static size_t find_quiesce(const struct executor *exec, size_t fence, size_t index)
+{
+    for (size_t i = fence; i < index; i = exec->graph.nodes[i].next) {
+        const struct plan_step *step = &exec->options->steps[i];
+        if (step->kind == DO_QUIESCE && plan_step_value(step, PLAN_CATCH_UP) == NULL) {
+            return i;
+        }
+    }
+    return RUN_NONE;
+}
+
 /*
  * The meta group accepts an application's update of a dead origin, which lifts its fence, until
  * another stream has the subjects. True if that has happened, and the fence is in place again. A
- * stream that responds is not the dead origin. A guard may have noticed it before the servers could.
+ * stream that responds is not the dead origin, unless an evacuation has left it a replica. A guard
+ * may have noticed it before the servers could.
  */
 static bool renew_fence(const struct attempt *attempt)
 {
@@ -523,8 +537,13 @@ static bool renew_fence(const struct attempt *attempt)
     struct step_ctx ctx = executor_step_ctx(exec, fence);
     bool is_lifted = step_query_listed(&ctx, SUBJECT_PARKING ">") == STEP_CHECK_NO;
     ctx.query_wait_ns = QUERY_FIRST_NS; /* only now: a busy meta leader may list slowly */
-    if (is_lifted && step_query_stream(&ctx, ctx.step->stream, &info) == STEP_CHECK_NO_RESPONSE) {
+    size_t quiesce = find_quiesce(exec, fence, attempt->index);
+    if (is_lifted && (quiesce != RUN_NONE ||
+                      step_query_stream(&ctx, ctx.step->stream, &info) == STEP_CHECK_NO_RESPONSE)) {
         run_step(exec, fence, &result);
+    }
+    if (result.end == STEP_END_OK && quiesce != RUN_NONE) {
+        run_step(exec, quiesce, &result);
     }
     api_reply_end(&info);
     return result.end == STEP_END_OK;
