@@ -253,6 +253,13 @@ enum severity mirror_severity(const struct model *model, const struct mirror_row
     return is_brief ? SEV_WARN : severity;
 }
 
+/* A warning that a process finds at its start may be hours old, but not after such a first report. */
+static bool starts_in_contact(const struct mirror_row *row, enum mirror_state state)
+{
+    return state == MIRROR_CAUGHT_UP ||
+           (state == MIRROR_STALLED && silence_of(row) <= 2 * CONTACT_STALLED_NS);
+}
+
 void judge_mirror(struct model *model, uint32_t mirror)
 {
     struct mirror_row *row = &model->mirrors[mirror];
@@ -264,6 +271,7 @@ void judge_mirror(struct model *model, uint32_t mirror)
         row->logged_state != 0 ? (enum mirror_state)(row->logged_state - 1) : row->state;
     bool has_changed = state != row->state;
     if (has_changed) {
+        row->attention.is_quiet |= row->state == MIRROR_UNKNOWN && starts_in_contact(row, state);
         row->state = state;
         model_begin_since(model, &row->since);
     }

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "farshore/core/views/view_streams.h"
 #include "support/core/mirror_world.h"
 
 static void list_streams(unsigned first, unsigned last)
@@ -91,6 +92,30 @@ static void a_promoted_mirror_is_a_mirror_no_more(void **state)
     assert_int_equal(view_mirrors(world.model), 0);
     assert_true(world_has_change(&world, "no longer a mirror"));
     world_end(&world);
+}
+
+/* Of a new process, whose first two reports have these times since the last contact. */
+static enum severity severity_at_start(int64_t first_ms, int64_t second_ms)
+{
+    struct mirror_brief brief;
+    world_begin(&world, 7);
+    world.gateways_up_ns = 3600 * NS_PER_S; /* else the mirror would be in back-off */
+    world_seconds(&world, 4);
+    origin_is_at(1000);
+    mirror_is_at(1000, first_ms * WORLD_MS);
+    mirror_is_at(1000, second_ms * WORLD_MS);
+    view_mirror_brief(world.model, 0, &brief);
+    assert_int_equal(brief.state, MIRROR_STALLED);
+    world_end(&world);
+    return brief.severity;
+}
+
+static void a_late_heartbeat_at_the_start_is_brief_unlike_an_old_stall(void **state)
+{
+    (void)state;
+    assert_int_equal(severity_at_start(900, 1600), SEV_WARN);
+    assert_int_equal(severity_at_start(1600, 1700), SEV_WARN);
+    assert_int_equal(severity_at_start(60000, 60100), SEV_CRIT);
 }
 
 static void a_mirror_that_was_deleted_says_nothing_more(void **state)
@@ -455,6 +480,7 @@ int main(void)
         cmocka_unit_test(a_mirror_is_not_gone_while_a_server_of_its_region_is_silent),
         cmocka_unit_test(incomplete_lists_and_one_round_of_leaders_delete_nothing),
         cmocka_unit_test(a_promoted_mirror_is_a_mirror_no_more),
+        cmocka_unit_test(a_late_heartbeat_at_the_start_is_brief_unlike_an_old_stall),
         cmocka_unit_test(a_mirror_that_was_deleted_says_nothing_more),
         cmocka_unit_test(a_mirror_of_another_origin_by_config_is_judged_at_once),
         cmocka_unit_test(identity_is_account_and_stream),
