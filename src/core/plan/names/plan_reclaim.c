@@ -30,6 +30,7 @@
 #include "core/plan/sourcing/plan_carry.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/placement.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -353,6 +354,25 @@ static struct configs configs_of(struct plan_ctx *ctx, const struct plan_stream 
     return configs;
 }
 
+/*
+ * The mirror's config, with no limit below its origin's. A team's own mirror keeps its limits, unless it
+ * refuses messages when it is full: a new mirror goes on without those, and reports no lag.
+ */
+static const char *with_enough_room(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                    const struct plan_raws *raws)
+{
+    if (!auto_mark_was_set(json_span_text(raws->copy)) &&
+        !stream_config_of_text(raws->copy).discards_new) {
+        return raws->copy;
+    }
+    const char *config = plan_corrected_mirror(ctx, stream, raws);
+    if (stream->naming.inheritance.mirror_bytes > 0) { /* the space was shared by the old limit */
+        return EDITED(ctx->plan, config,
+                      {"max_bytes", plan_read_set(ctx->plan, raws->copy, "max_bytes")});
+    }
+    return config;
+}
+
 /* The config for recreating the mirror, with the origin's placement in PLAN_HOME. */
 static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream *stream,
                                  const struct plan_raws *raws)
@@ -361,8 +381,9 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
     const char *home =
         EDITED(plan, plan_home_placement(ctx, raws),
                {RELOCATE_TAIL_BYTES, plan_read_set(plan, stream->record, RELOCATE_TAIL_BYTES)});
-    const char *config =
-        plan_keep_quiet(plan, plan_mirror_config(plan, raws->copy, stream->origin), raws->copy);
+    const char *config = plan_keep_quiet(
+        plan, plan_mirror_config(plan, with_enough_room(ctx, stream, raws), stream->origin),
+        raws->copy);
     if (!plan_sets(config, "placement")) {
         config = EDITED(plan, config, {"placement", plan_placement(plan, plan->to)});
     }

@@ -1519,6 +1519,19 @@ static void the_new_mirror_allows_the_roll_ups_of_its_origin(void **state)
         strstr(plan_world_step(plan, "mirror.X_M")->body, "\"allow_rollup_hdrs\":true"));
 }
 
+/* With the old limits it would refuse messages, and then go on without them. */
+static void the_new_mirror_has_no_lower_limits_than_its_origin(void **state)
+{
+    (void)state;
+    put_pair("X", ORIGIN("X", LIMITS ",\"discard\":\"new\",\"max_bytes\":4000,\"max_msgs\":400"),
+             "X_M", MIRROR_WITH("\"discard\":\"new\",\"max_bytes\":1000,\"max_msgs\":100"), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    const struct json_span config = json_span_text(plan_world_step(plan, "mirror.X_M")->body);
+    assert_int_equal(json_u64(config, "max_msgs"), 400);
+    assert_non_null(strstr(config.text, "\"max_bytes\":-1"));
+}
+
 static void a_reclaim_reports_what_the_origin_was_seen_to_have(void **state)
 {
     char outcome[RUN_OUTCOME_BYTES];
@@ -1547,6 +1560,7 @@ static void the_cancel_command_quotes_the_name_for_a_shell(void **state)
 static int run_tests_of_the_copy(void)
 {
     const struct CMUnitTest tests[] = {
+        TEST(the_new_mirror_has_no_lower_limits_than_its_origin),
         TEST(a_consumer_with_a_history_is_created_with_its_stream),
         TEST(a_consumer_in_memory_comes_with_its_stream_in_an_archive),
         TEST(a_consumer_that_takes_the_last_slot_comes_with_its_stream),
