@@ -75,7 +75,8 @@ static void a_way_that_cannot_help_says_why(void **state)
     pass_slowly(6);
     const char *lines = other_ways(VERB_RELIEVE, "rg1-n1");
     assert_non_null(strstr(lines, "Or wait: you lose no messages; takes as long as the repair\n"));
-    assert_non_null(strstr(lines, "Or :evacuate: you lose no messages; takes roughly "));
+    assert_non_null(strstr(lines, "Or :evacuate: you lose no messages: each stream rejects writes "
+                                  "until its mirror has them all; takes roughly "));
     assert_non_null(strstr(lines, "No help flip: the streams would stay in rg1\n"));
     assert_non_null(strstr(lines, "No help failover: rg1 is "));
 }
