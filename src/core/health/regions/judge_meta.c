@@ -146,15 +146,26 @@ enum tri judge_is_current(const struct model *model, uint32_t server)
     return claim->server == server ? TRI_YES : TRI_UNKNOWN;
 }
 
-bool judge_is_peer_silent(const struct model *model, const char *name)
+static bool lists_as_silent(const struct claim *claim, const char *name)
 {
-    const struct claim *claim = best_claim(model, 0);
-    for (uint32_t i = 0; claim != NULL && !is_young(model, claim) && i < claim->peer_count; i++) {
+    for (uint32_t i = 0; i < claim->peer_count; i++) {
         if (text_equal(claim->peers[i].name, name)) {
             return !is_peer_alive(&claim->peers[i]);
         }
     }
     return false;
+}
+
+bool judge_is_peer_silent(const struct model *model, const char *name)
+{
+    const struct claim *claim = best_claim(model, 0);
+    return claim != NULL && !is_young(model, claim) && lists_as_silent(claim, name);
+}
+
+bool judge_lacks_contact(const struct model *model, const struct server_row *row)
+{
+    const struct claim *claim = best_claim(model, row->domain);
+    return claim != NULL && lists_as_silent(claim, row->name);
 }
 
 bool judge_peers_of(const struct model *model, uint32_t region, struct peer_reports *out)

@@ -69,11 +69,31 @@ struct witness *witness_add(struct witness *out, size_t *count, size_t most, enu
 
 /* ---- class A ---- */
 
-/* True if another server has only just named this server, whose response may be in flight. */
+/* True if the process that handed the servers over had lost this one, but not all of its region. */
+static bool was_lost_before(const struct model *model, const struct server_row *row)
+{
+    for (uint32_t i = 0; row->past_mono_ns != NEVER && i < model->server_count; i++) {
+        const struct server_row *other = &model->servers[i];
+        if (other->region == row->region &&
+            other->past_mono_ns > row->past_mono_ns + MISSES * model->interval_ns) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/*
+ * True if another server has only just named this server, whose response may be in flight. A region that
+ * responds must not look whole without a server that is already reported as missing.
+ */
 static bool awaits_first_reply(const struct model *model, const struct server_row *row)
 {
-    return row->state == SERVER_UNKNOWN &&
-           witness_is_within(model, row->since.mono_ns, witness_fresh_ns(model));
+    if (row->state != SERVER_UNKNOWN ||
+        !witness_is_within(model, row->since.mono_ns, witness_fresh_ns(model))) {
+        return false;
+    }
+    return !judge_answers(model, row->region) ||
+           !(was_lost_before(model, row) || judge_lacks_contact(model, row));
 }
 
 struct replies witness_replies(const struct model *model, uint32_t region, bool direct_only)

@@ -168,6 +168,11 @@ bool witness_has_only_silent_streams(const struct model *model, uint32_t region)
 
 void witness_set_reach(const struct model *model, const struct reach_row *row, struct witness *out);
 
+/* ---- judge_meta.c ---- */
+
+/* Like judge_is_peer_silent(), but also by the report of a leader that was only just seen. */
+bool judge_lacks_contact(const struct model *model, const struct server_row *row);
+
 /* ---- judge_region.c ---- */
 
 uint32_t judge_count_flaps(const struct model *model, const struct region_row *row);

@@ -228,6 +228,78 @@ static void a_lonely_leader_proves_no_quorum(void **state)
     world_end(&world);
 }
 
+/* A new process, in which rg1's first two servers have not replied, but a stream names them. */
+static void begin_with_one_server_of_three(void)
+{
+    world_begin(&world, 6);
+    world.is_alive[0] = world.is_alive[1] = false;
+    world.leader = -1;
+    for (unsigned i = 0; i < 2; i++) {
+        world_post(&world, &(struct event){.type = EVT_REPLICA,
+                                           .u.replica = {.server = world_server_name(2),
+                                                         .cluster = "rg1",
+                                                         .peer = world_server_name(i)}});
+    }
+}
+
+static void hand_over_server(unsigned server, int64_t age_ns)
+{
+    world_post(&world, &(struct event){.type = EVT_PAST_SERVER,
+                                       .u.past_server = {.server = world_server_name(server),
+                                                         .cluster = "rg1",
+                                                         .age_ns = age_ns,
+                                                         .push_age_ns = -1}});
+}
+
+static void expect_one_server_of_three(void)
+{
+    world_round(&world);
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_DEGRADED);
+    assert_non_null(strstr(world_region(&world, "rg1").reason, "1/3 servers respond"));
+    assert_int_equal(world_region(&world, "rg2").verdict, VERDICT_OK);
+    world_end(&world);
+}
+
+static void a_new_process_counts_the_servers_that_the_observer_has_lost(void **state)
+{
+    (void)state;
+    begin_with_one_server_of_three();
+    hand_over_server(0, 30 * NS_PER_S);
+    hand_over_server(1, 30 * NS_PER_S);
+    hand_over_server(2, NS_PER_S);
+    expect_one_server_of_three();
+}
+
+static void a_new_process_counts_the_servers_that_the_meta_leader_has_lost(void **state)
+{
+    const int64_t active_ns[] = {30 * NS_PER_S, 0 /* a leader that was elected since */};
+    (void)state;
+    for (size_t i = 0; i < 2; i++) {
+        begin_with_one_server_of_three();
+        world.leader = 3;
+        for (unsigned server = 0; server < 6; server++) {
+            world.unheard_ns[server] = world.is_alive[server] ? 100 * WORLD_MS : active_ns[i];
+        }
+        expect_one_server_of_three();
+    }
+}
+
+static void replies_in_flight_do_not_degrade_a_region_with_an_old_handover(void **state)
+{
+    (void)state;
+    begin_with_one_server_of_three();
+    world.leader = 3;
+    for (unsigned server = 0; server < 6; server++) {
+        world.unheard_ns[server] = 100 * WORLD_MS;
+    }
+    for (unsigned server = 0; server < 3; server++) {
+        hand_over_server(server, 60 * NS_PER_S);
+    }
+    world_round(&world);
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_OK);
+    world_end(&world);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -237,6 +309,9 @@ int main(void)
         cmocka_unit_test(a_dead_server_with_all_gateways_is_no_partition),
         cmocka_unit_test(a_connection_from_before_a_stand_still_is_no_life_after_it),
         cmocka_unit_test(a_lonely_leader_proves_no_quorum),
+        cmocka_unit_test(a_new_process_counts_the_servers_that_the_observer_has_lost),
+        cmocka_unit_test(a_new_process_counts_the_servers_that_the_meta_leader_has_lost),
+        cmocka_unit_test(replies_in_flight_do_not_degrade_a_region_with_an_old_handover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
