@@ -79,6 +79,18 @@ static bool find_run(const struct stage_ctx *ctx, unsigned traits, struct run_vi
     return is_found;
 }
 
+static bool is_failing_over(const struct model *model, const char *region)
+{
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_row *run = &model->runs[i];
+        if ((run->traits & RUN_FAILS_OVER) != 0 && run->state == ACT_RUNNING &&
+            text_equal(run->from, region)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static bool has_stopped(const struct run_view *run)
 {
     return run->state == ACT_STOPPED || run->is_lost;
@@ -117,6 +129,20 @@ static void begin_at_harm(struct incident_row *row, int64_t at_ns)
         row->began_at_ns = at_ns;
         row->is_from_harm = true;
     }
+}
+
+/* A region that is evacuated has no time of death, so the clock starts when its applications began to fail. */
+static void follow_harms(const struct stage_ctx *ctx)
+{
+    const struct model *model = ctx->model;
+    struct incident_row *row = ctx->row;
+    if (row->began_at_ns == 0 && step_region_is_up(ctx->region) &&
+        is_failing_over(model, row->region)) {
+        int64_t at_ns = harms_before_death(model, row->region, model->at_ns);
+        row->is_from_harm = at_ns < model->at_ns;
+        row->began_at_ns = row->is_from_harm ? at_ns : 0;
+    }
+    begin_at_harm(row, harms_before_death(model, row->region, row->began_at_ns));
 }
 
 static void follow_failover(const struct stage_ctx *ctx)
@@ -177,13 +203,18 @@ static void follow_applications(const struct stage_ctx *ctx)
               wide_later(view.working_at_ns, served_at_ns));
 }
 
-/* A region is back once no server there can accept writes for a stream that has moved. */
+/*
+ * A region is back once no server there can accept writes for a stream that has moved. If its streams have
+ * left or are leaving, the reconcile needs all its servers.
+ */
 static void follow_return(const struct stage_ctx *ctx)
 {
     const struct step_region *region = ctx->region;
     bool is_safe = region->moved.state == MOVED_NOTHING || region->moved.state == MOVED_FENCED;
+    bool awaits_servers = region->servers_up < region->servers && !ctx->now->is_reconciled &&
+                          (ctx->row->has_moved || is_failing_over(ctx->model, region->name));
 
-    if (step_region_is_up(region) && is_safe) {
+    if (step_region_is_up(region) && is_safe && !awaits_servers) {
         set_stage(ctx->row, STAGE_BACK, STAGE_DONE, ctx->seen_at_ns);
     } else if (region->verdict == VERDICT_DOWN || region->moved.state == MOVED_AWAY) {
         set_stage(ctx->row, STAGE_BACK, STAGE_PENDING, 0);
@@ -293,7 +324,7 @@ static void follow(struct model *model, const struct situation *now, uint32_t re
 
     row->seen_mono_ns = model->mono_ns;
     follow_death(&ctx, region);
-    begin_at_harm(row, harms_before_death(model, row->region, row->began_at_ns));
+    follow_harms(&ctx);
     follow_failover(&ctx);
     follow_applications(&ctx);
     follow_return(&ctx);
@@ -313,21 +344,10 @@ static void follow(struct model *model, const struct situation *now, uint32_t re
 }
 
 /* A failover on an operator's word that the region is dead needs no DOWN verdict. */
-static bool is_failing_over(const struct model *model, const struct region_row *region)
-{
-    for (uint32_t i = 0; i < model->run_count; i++) {
-        const struct run_row *run = &model->runs[i];
-        if ((run->traits & RUN_FAILS_OVER) != 0 && run->state == ACT_RUNNING &&
-            text_equal(run->from, region->name) && region->verdict != VERDICT_OK) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static bool is_dead(const struct model *model, const struct region_row *region)
 {
-    return region->verdict == VERDICT_DOWN || is_failing_over(model, region);
+    return region->verdict == VERDICT_DOWN ||
+           (region->verdict != VERDICT_OK && is_failing_over(model, region->name));
 }
 
 /* For a process that starts after the region's return. A switchover leaves the same traces for a moment. */

@@ -258,6 +258,48 @@ static void a_failed_return_continues_the_incident(void **state)
     assert_after(STAGE_FAILED_OVER, 92);
 }
 
+/* Two servers die, and the streams are moved from the third 30 s later. */
+static void evacuate(void)
+{
+    world.is_alive[1] = world.is_alive[2] = false;
+    streams[ORIGIN].leader = -1;
+    pass(30);
+    world_post(&world, &(struct event){.type = EVT_HARM,
+                                       .u.harm = {.kind = "stream-leaderless",
+                                                  .subject = "rg1",
+                                                  .text = "stream ORDERS in rg1 has no leader",
+                                                  .region = "rg1",
+                                                  .age_ns = 30 * NS_PER_S,
+                                                  .is_failing = true}});
+    post_run("evacuate", ACT_RUNNING, no_steps);
+    promote_mirror(2);
+    streams[ORIGIN].servers = 0;
+    reclaim_name(1);
+    post_run("evacuate", ACT_DONE, no_steps);
+    pass(8);
+}
+
+static void an_evacuated_region_has_returned_once_all_its_servers_are_up(void **state)
+{
+    (void)state;
+    evacuate();
+    assert_int_equal(incident().current, STAGE_BACK);
+    world.is_alive[1] = true;
+    pass(10);
+    assert_int_equal(incident().current, STAGE_BACK);
+    world.is_alive[2] = true;
+    pass(10);
+    assert_int_equal(incident().stages[STAGE_BACK].state, STAGE_DONE);
+}
+
+static void the_clock_of_an_evacuation_starts_when_writes_began_to_fail(void **state)
+{
+    (void)state;
+    evacuate();
+    assert_in_range(incident().elapsed_ns, 43 * NS_PER_S, 45 * NS_PER_S);
+    assert_after(STAGE_FAILED_OVER, 36);
+}
+
 static void a_dead_standby_needs_no_failover(void **state)
 {
     (void)state;
@@ -515,6 +557,8 @@ int main(void)
         TEST(a_stopped_failover_is_not_done),
         TEST(a_recovery_ends_the_incident_and_the_next_outage_is_new),
         TEST(a_failed_return_continues_the_incident),
+        TEST(an_evacuated_region_has_returned_once_all_its_servers_are_up),
+        TEST(the_clock_of_an_evacuation_starts_when_writes_began_to_fail),
         TEST(a_dead_standby_needs_no_failover),
         TEST(a_late_process_invents_no_time),
         TEST(a_late_process_takes_the_times_of_the_observer),
