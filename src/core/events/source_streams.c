@@ -39,6 +39,9 @@
 #include "source.h"
 #include "stream_identity.h"
 
+#define LOST_QUORUM " lost its quorum"
+#define ELECTED_LEADER " elected leader "
+#define QUORUM_REPEAT_NS (5 * NS_PER_MINUTE)
 #define FIRST_LOOK_NS (15 * NS_PER_S) /* a mirror that appears later is a new one */
 #define UNMIRRORED_CONFIGS_MOST 2000  /* streams in the model */
 #define PAUSES_A_PERIOD 5
@@ -680,6 +683,32 @@ static void apply_streams(struct model *model, const struct event *any)
     row->streams_mono_ns = model->mono_ns;
 }
 
+/* What follows "stream NAME" in a line of the log; "" if the line begins otherwise. */
+static const char *text_about(const struct change_row *line, const char *stream)
+{
+    size_t word = strlen("stream "), name = strlen(stream);
+    bool is_about =
+        strncmp(line->text, "stream ", word) == 0 && strncmp(line->text + word, stream, name) == 0;
+    return is_about ? line->text + word + name : "";
+}
+
+/* The servers repeat the advisory every 10 s or so. The election that ends a loss may have been missed. */
+static bool is_quorum_loss_logged(const struct model *model, const char *stream)
+{
+    for (size_t i = 0; i < model->log_count; i++) {
+        const struct change_row *line = change_at(model, i);
+        const char *text = text_about(line, stream);
+        if (wide_minus(model->at_ns, line->at_ns) > QUORUM_REPEAT_NS ||
+            strncmp(text, ELECTED_LEADER, strlen(ELECTED_LEADER)) == 0) {
+            return false;
+        }
+        if (text_equal(text, LOST_QUORUM)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void apply_advisory(struct model *model, const struct event *any)
 {
     const struct evt_advisory *event = &any->u.advisory;
@@ -690,9 +719,11 @@ static void apply_advisory(struct model *model, const struct event *any)
         line =
             NOTE(model, SEV_INFO, "stream ", stream, " is electing a leader while a run moves it");
     } else if (event->kind == ADVISORY_QUORUM_LOST) {
-        NOTE(model, SEV_CRIT, "stream ", stream, " lost its quorum");
+        if (!is_quorum_loss_logged(model, stream)) {
+            NOTE(model, SEV_CRIT, "stream ", stream, LOST_QUORUM);
+        }
     } else {
-        line = NOTE_OF(model, TOPIC_ROUTINE, SEV_INFO, "stream ", stream, " elected leader ",
+        line = NOTE_OF(model, TOPIC_ROUTINE, SEV_INFO, "stream ", stream, ELECTED_LEADER,
                        event->leader != NULL ? event->leader : "?");
     }
     run_effect_note(model, line, EFFECT_STREAM,

@@ -227,6 +227,33 @@ static void the_lost_quorum_of_a_stream_that_no_run_moves_is_critical(void **sta
     assert_string_equal(lose_quorum(3), "stream ORDERS lost its quorum");
 }
 
+static void a_lost_quorum_is_logged_once_until_the_stream_has_a_leader_again(void **state)
+{
+    struct event lost = {
+        .type = EVT_ADVISORY,
+        .u.advisory = {.kind = ADVISORY_QUORUM_LOST, .account = "APP", .stream = "ORDERS"}};
+    struct event elected = lost;
+    size_t lines = 0;
+    (void)state;
+    elected.u.advisory.kind = ADVISORY_LEADER_ELECTED;
+    for (unsigned outage = 0; outage < 2; outage++) {
+        streams[ORIGIN].leader = -1;
+        for (unsigned i = 0; i < 3; i++) {
+            pass(10);
+            world_post(&world, &lost);
+        }
+        streams[ORIGIN].leader = 0;
+        world_post(&world, &elected);
+        pass(5);
+    }
+    for (size_t i = 0; i < view_changes(world.model); i++) {
+        struct change_view change;
+        view_change(world.model, i, &change);
+        lines += strcmp(change.text, "stream ORDERS lost its quorum") == 0 ? 1 : 0;
+    }
+    assert_int_equal(lines, 2);
+}
+
 static void a_move_to_the_dead_region_is_an_alarm_while_it_costs_the_leader(void **state)
 {
     (void)state;
@@ -401,6 +428,9 @@ int main(void)
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(a_moving_stream_s_lost_quorum_is_critical_only_if_it_lasts,
                                         names_begin, names_end),
+        cmocka_unit_test_setup_teardown(
+            a_lost_quorum_is_logged_once_until_the_stream_has_a_leader_again, names_begin,
+            names_end),
         cmocka_unit_test_setup_teardown(the_lost_quorum_of_a_stream_that_no_run_moves_is_critical,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(an_origin_beside_all_its_mirrors_is_unprotected,
