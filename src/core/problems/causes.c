@@ -51,6 +51,13 @@ void cause_print_filler(struct problem *problem, struct filler_view filler)
     }
 }
 
+void cause_print_raise(struct problem *problem, const struct stream_row *row, const char *limit)
+{
+    bool needs_repair = row->first_mirror != ROW_NONE && !row->traits.drops_consumed;
+    PROBLEM_PRINT(problem->remedy, "Raise %s of %s%s", limit, row->stream,
+                  needs_repair ? ", then `farshore run repair` for its mirror" : "");
+}
+
 void stream_set_add(struct stream_set *set, const struct stream_row *row)
 {
     if (!coverage_is_own(row->stream)) {

@@ -24,6 +24,9 @@ const char *cause_server_limit(const struct fill_view *fill);
 /* Name the stream that takes most of a limit, as the cause and after the text. */
 void cause_print_filler(struct problem *problem, struct filler_view filler);
 
+/* Advise raising a stream's limit. Its mirror keeps the old one until a repair, except for a queue's. */
+void cause_print_raise(struct problem *problem, const struct stream_row *row, const char *limit);
+
 /* Some of the applications' streams. The busiest of them stands for all. */
 struct stream_set {
     const struct stream_row *busiest; /* NULL: it is empty */

@@ -18,8 +18,7 @@ static void find_streams(const struct model *model, struct problem_search *searc
         PROBLEM_PRINT(problem->text, "stream %s is %d %% full: %s", row->stream, fill.pct,
                       FILL_TEXT(&fill));
         PROBLEM_PRINT(problem->hurts, "At the limit, writes to %s will be refused", row->stream);
-        PROBLEM_PRINT(problem->remedy, "Raise %s of %s, or purge messages",
-                      fill.is_msgs ? "max_msgs" : "max_bytes", row->stream);
+        cause_print_raise(problem, row, fill.is_msgs ? "max_msgs" : "max_bytes");
     }
 }
 
@@ -36,8 +35,7 @@ static void find_accounts(const struct model *model, struct problem_search *sear
                       FILL_TEXT(&view.fill));
         cause_print_filler(problem, view_account_filler(model, &view));
         PROBLEM_PRINT(problem->hurts, "At the limit, all its streams will refuse writes");
-        PROBLEM_PRINT(problem->remedy, "Raise the storage limit of account %s, or purge messages",
-                      view.account);
+        PROBLEM_PRINT(problem->remedy, "Raise the storage limit of account %s", view.account);
     }
 }
 
@@ -63,8 +61,7 @@ static void find_servers(const struct model *model, struct problem_search *searc
                   FILL_TEXT(&fullest));
     cause_print_filler(problem, view_server_filler(model, name));
     PROBLEM_PRINT(problem->hurts, "At the limit, all its replicas will stop");
-    PROBLEM_PRINT(problem->remedy, "Raise %s on the servers, or purge messages",
-                  cause_server_limit(&fullest));
+    PROBLEM_PRINT(problem->remedy, "Raise %s on the servers", cause_server_limit(&fullest));
 }
 
 static void find(const struct model *model, struct problem_search *search)

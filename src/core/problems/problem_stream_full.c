@@ -21,7 +21,7 @@ static void describe(const struct model *model, uint32_t index, struct problem *
     PROBLEM_PRINT(problem->hurts, "Writes are refused");
     if (!row->traits.drops_consumed || reader.trouble == READER_OK) {
         PROBLEM_PRINT(problem->cause, "It has reached its %s, and has discard: new", limit);
-        PROBLEM_PRINT(problem->remedy, "Raise %s of %s, or purge messages", limit, row->stream);
+        cause_print_raise(problem, row, limit);
         return;
     }
     const char *trouble = reader.trouble == READER_NO_WORKER   ? "has no worker"

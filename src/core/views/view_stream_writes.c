@@ -5,6 +5,8 @@
  */
 #include "farshore/core/views/view_stream_writes.h"
 
+#include <string.h>
+
 #include "core/health/judge.h"
 #include "core/health/regions/slow_servers.h"
 #include "core/health/stream_fill.h"
@@ -51,11 +53,19 @@ static const char *find_full_server(const struct model *model, const struct stre
     return 2 * count >= row->replicas ? name : NULL;
 }
 
+/* A server that has restarted does not know the names of its peers until they respond. */
+static bool may_be_unnamed_peer(const struct stream_row *row, const struct server_row *server)
+{
+    return row->raft != NULL && strstr(row->raft, ":?") != NULL && server->name != NULL &&
+           server->region == row->region && server->has_jetstream;
+}
+
 static const char *find_missing_server(const struct model *model, const struct stream_row *row)
 {
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *server = &model->servers[i];
-        if ((server->state != SERVER_UP || server->is_disabled) && storage_is_on(row, server)) {
+        if ((server->state != SERVER_UP || server->is_disabled) &&
+            (storage_is_on(row, server) || may_be_unnamed_peer(row, server))) {
             return server->name;
         }
     }

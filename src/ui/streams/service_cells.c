@@ -81,13 +81,13 @@ static void read_full(const struct fill_view *fill, bool is_current, struct segm
 }
 
 static void read_readers(const struct reader_trouble_view *reader, const struct value *consumers,
-                         struct segment *out)
+                         bool has_leader, struct segment *out)
 {
     char count[VALUE_TEXT_BYTES];
 
     if (reader->trouble == READER_OK) {
         out->role = value_text(count, FORM_COUNT, consumers);
-        bool is_current = consumers->trust == TRUST_OK;
+        bool is_current = consumers->trust == TRUST_OK && has_leader;
         if (consumers->trust != TRUST_UNKNOWN && consumers->number == 0) {
             out->text[0] =
                 '\0'; /* not "none", because watchers and ordered consumers are not counted */
@@ -130,6 +130,7 @@ void service_cells_read(const struct screen *screen, const struct mirror_row *ro
         out->bytes = stream.bytes;
         out->consumer = reader.trouble != READER_OK ? reader.consumer : NULL;
         read_full(&fill, stream.bytes.trust == TRUST_OK, &out->full);
-        read_readers(&reader, &stream.consumers, &out->readers);
+        bool has_leader = view_stream_writes(model, traffic.writer).state != WRITES_NO_LEADER;
+        read_readers(&reader, &stream.consumers, has_leader, &out->readers);
     }
 }

@@ -122,9 +122,20 @@ static bool may_be_behind(const struct model *model, const struct stream_row *ro
            event->last_ts_ns > 0 && event->last_ts_ns <= row->last_ts_ns;
 }
 
+/* Until a restarted server has read its assignments, it reports itself as the only replica and the leader. */
+static bool is_outdated_replica(const struct stream_row *row, const struct evt_stream *event)
+{
+    return event->is_sole && event->group == NULL && event->created_ns == row->created_ns &&
+           event->last_seq < row->last_seq && event->last_ts_ns <= row->last_ts_ns &&
+           json_u64(json_span_text(row->raw_config), "num_replicas") > 1;
+}
+
 bool origin_is_applying(const struct model *model, struct stream_row *row,
                         const struct evt_stream *event)
 {
+    if (is_outdated_replica(row, event)) {
+        return true;
+    }
     if (event->last_seq >= row->last_seq ||
         !(is_held(model, row, event->last_seq) || may_be_behind(model, row, event))) {
         row->applying_mono_ns = NEVER;

@@ -162,6 +162,23 @@ static void a_stream_that_discards_new_messages_warns_and_then_refuses(void **st
     assert_int_equal(writes(), WRITES_STREAM_FULL);
 }
 
+static void the_remedy_for_a_limit_deletes_nothing_and_includes_the_mirror(void **state)
+{
+    struct event copy = world_stream("APP", "ORDERS_MIRROR", 3, 100);
+    struct event mirror = world_mirror("APP", "ORDERS_MIRROR", "ORDERS", 100 * WORLD_MS);
+    (void)state;
+    now.settings = ",\"discard\":\"new\",\"max_msgs\":110";
+    pass(12);
+    assert_string_equal(shown("storage-low")->remedy, "Raise max_msgs of ORDERS");
+    now.stream.msgs = 110;
+    pass(5);
+    world_post(&world, &copy);
+    world_post(&world, &mirror);
+    pass(1);
+    assert_string_equal(shown("stream-full")->remedy,
+                        "Raise max_msgs of ORDERS, then `farshore run repair` for its mirror");
+}
+
 static void the_log_has_the_cause_without_its_effects(void **state)
 {
     (void)state;
@@ -307,6 +324,63 @@ static void a_stream_without_a_leader_is_a_problem_after_an_election(void **stat
     world.is_alive[1] = world.is_alive[2] = false;
     pass(5);
     assert_non_null(strstr(shown("stream-leaderless")->cause, "1/3 servers respond"));
+}
+
+static void no_application_is_served_only_if_no_stream_has_a_leader(void **state)
+{
+    struct event other = world_stream("APP", "INVOICES", 0, 100);
+    (void)state;
+    now.stream.is_leader = false;
+    pass(22);
+    assert_true(shown("stream-leaderless")->is_total);
+    world_post(&world, &other);
+    pass(1);
+    assert_false(shown("stream-leaderless")->is_total);
+}
+
+/* A server that has restarted does not know the names of its peers until they respond. */
+static void restart_the_third_replica(uint64_t seq)
+{
+    world.is_alive[0] = world.is_alive[1] = false;
+    world.run[2]++;
+    now.stream = world_stream("APP", "ORDERS", 2, seq).u.stream;
+    now.stream.is_sole = true; /* until it has read its assignments, it leads on its own */
+    for (unsigned i = 0; i < 15; i++) {
+        world_second(&world);
+    }
+    pass(1);
+    now.stream.is_sole = now.stream.is_leader = false;
+    now.stream.leader = NULL;
+    now.stream.raft = "unknown:rg1-n3 unknown:? unknown:?";
+    pass(20);
+}
+
+static void a_replica_with_unnamed_peers_lacks_the_dead_servers_of_its_region(void **state)
+{
+    (void)state;
+    restart_the_third_replica(100);
+    assert_string_equal(shown("stream-leaderless")->remedy, "Start rg1-n1");
+}
+
+static void an_outdated_replica_that_restarts_alone_is_no_rollback(void **state)
+{
+    struct event copy = world_stream("APP", "ORDERS_MIRROR", 3, 90);
+    struct event mirror = world_mirror("APP", "ORDERS_MIRROR", "ORDERS", 100 * WORLD_MS);
+    struct stream_view origin;
+    (void)state;
+    world_post(&world, &copy);
+    world_post(&world, &mirror);
+    pass(1);
+    restart_the_third_replica(80);
+    assert_false(world_has_change(&world, "went backwards"));
+    assert_true(view_stream(world.model, ORDERS, &origin));
+    assert_int_equal(origin.last_seq, 100);
+    assert_string_equal(shown("stream-leaderless")->remedy, "Start rg1-n1");
+
+    now.stream = world_stream("APP", "ORDERS", 2, 80).u.stream; /* it is really elected */
+    now.stream.raft = "leader:rg1-n3 current:rg1-n1 current:rg1-n2";
+    pass(15);
+    assert_true(world_has_change(&world, "went backwards"));
 }
 
 static void a_consumer_without_a_leader_has_no_count(void **state)
@@ -530,6 +604,7 @@ int main(void)
 #define ONE(name) cmocka_unit_test_setup_teardown(name, begin, end)
     const struct CMUnitTest tests[] = {
         ONE(a_stream_that_discards_new_messages_warns_and_then_refuses),
+        ONE(the_remedy_for_a_limit_deletes_nothing_and_includes_the_mirror),
         ONE(the_log_has_the_cause_without_its_effects),
         ONE(a_full_queue_names_the_missing_worker_although_its_backlog_cannot_grow),
         ONE(max_bytes_refuses_once_a_usual_message_does_not_fit),
@@ -539,6 +614,9 @@ int main(void)
         ONE(full_servers_are_critical_once_they_cost_a_stream_its_quorum),
         ONE(an_account_expires_by_its_newest_jwt),
         ONE(a_stream_without_a_leader_is_a_problem_after_an_election),
+        ONE(no_application_is_served_only_if_no_stream_has_a_leader),
+        ONE(a_replica_with_unnamed_peers_lacks_the_dead_servers_of_its_region),
+        ONE(an_outdated_replica_that_restarts_alone_is_no_rollback),
         ONE(a_consumer_without_a_leader_has_no_count),
         ONE(a_server_is_slow_only_repeatedly_and_beside_a_fast_one),
         ONE(a_reply_that_was_overtaken_blames_no_server),

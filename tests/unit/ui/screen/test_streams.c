@@ -499,6 +499,23 @@ static void a_sorted_range_is_that_of_a_full_sort(void **state)
     }
 }
 
+static void the_readers_of_a_stream_without_a_leader_are_not_ok(void **state)
+{
+    (void)state;
+    show(120, 36, "/audit\r");
+    EXPECT("AUDIT ok", " 2 ok ");
+    put_stream("BILLING", "AUDIT", "leader:rg1-n1 offline:rg1-n2 offline:rg1-n3");
+    for (int i = 0; i < WORLD_SERVERS; i++) {
+        world_put(&world, (struct event){.type = EVT_STREAMS,
+                                         .u.streams = {.server = world_server_name(&world, 0, i),
+                                                       .cluster = "rg1",
+                                                       .is_complete = true}});
+    }
+    show(120, 36, "/audit\r");
+    EXPECT("AUDIT NO LEADER");
+    assert_null(strstr(shown, " 2 ok "));
+}
+
 static void the_last_page_of_many_streams_is_in_order(void **state)
 {
     (void)state;
@@ -535,6 +552,7 @@ int main(void)
         TEST(a_selected_consumer_stays_selected_when_rows_move),
         TEST(every_size_draws_whole_rows),
         cmocka_unit_test(a_sorted_range_is_that_of_a_full_sort),
+        TEST(the_readers_of_a_stream_without_a_leader_are_not_ok),
         TEST(the_last_page_of_many_streams_is_in_order),
     };
 

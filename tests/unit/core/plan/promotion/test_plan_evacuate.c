@@ -149,6 +149,25 @@ static void a_silent_quorum_waits_for_the_hold(void **state)
     assert_false(has_step("leader") || has_step("rescue"));
 }
 
+static void an_outdated_replica_that_restarts_alone_does_not_lower_the_loss(void **state)
+{
+    struct event replica = world_stream("APP", "AGENTESE", 2, 900);
+    (void)state;
+    world.is_alive[0] = world.is_alive[1] = false;
+    pass(20);
+    world.run[2]++;
+    replica.u.stream.is_sole = true;
+    for (unsigned i = 0; i < 15; i++) {
+        plan_world_second();
+        world_post(&world, &replica);
+        replica.u.stream.is_sole = replica.u.stream.is_leader = false;
+        replica.u.stream.raft = "unknown:rg1-n3 unknown:? unknown:?";
+    }
+    make(VERB_EVACUATE);
+    assert_true(has_step("quiesce.AGENTESE") && has_step("promote.AGENTESE"));
+    assert_true(plan->streams[0].loss.is_known && plan->streams[0].loss.high >= 10);
+}
+
 static void servers_that_the_meta_leader_hears_are_not_dead(void **state)
 {
     (void)state;
@@ -254,6 +273,7 @@ int main(void)
         TEST(a_failover_still_refuses_a_living_region),
         TEST(one_dead_server_needs_no_hold),
         TEST(a_silent_quorum_waits_for_the_hold),
+        TEST(an_outdated_replica_that_restarts_alone_does_not_lower_the_loss),
         TEST(servers_that_the_meta_leader_hears_are_not_dead),
         TEST(a_running_server_is_never_announced),
         TEST(replicas_that_only_farshore_reaches_stop_the_run),
