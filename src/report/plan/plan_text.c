@@ -51,7 +51,8 @@ static void print_verdict(const struct plan *plan, const struct guard_report *re
     if (plan->lack != NULL) {
         strbuf_printf(out, ": %s", plan->lack);
     } else if (plan_total_recovery(plan, true).awaits_import) {
-        strbuf_put(out, ", but it LEAVES OUT gates' folders that no watcher or --import supplies");
+        strbuf_put(out, "; it LEAVES OUT the files that the gates set aside, until a watcher or "
+                        "--import supplies them");
     } else if (plan_total_recovery(plan, false).missing > 0) {
         strbuf_put(out, ", but some messages are LOST");
     } else if (plan_total_recovery(plan, false).unknown > 0 ||

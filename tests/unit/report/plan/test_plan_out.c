@@ -321,7 +321,7 @@ static void a_reconcile_that_leaves_folders_out_is_not_all_clear(void **state)
     struct strbuf out;
     strbuf_init(&out, alloc_heap());
     plan_text(&plan, &(struct guard_report){0}, false, &out);
-    assert_non_null(strstr(out.text, "but it LEAVES OUT gates' folders"));
+    assert_non_null(strstr(out.text, "; it LEAVES OUT the files that the gates set aside"));
     assert_non_null(strstr(out.text, "recover any stranded messages in 1 of 3 streams"));
     assert_non_null(strstr(out.text, "until it is imported: at least 62 messages"));
     assert_non_null(strstr(out.text, "with --import"));
