@@ -41,6 +41,7 @@ OPTIONS = PARSER.parse_args()
 FARSHORE = OPTIONS.farshore
 RED = "38;5;203m"  # sev.crit of the default theme
 NAMED_S, MESSAGES_MOST = 30, 4
+APART_S = 20  # trouble within 30 s of a recovery joins its incident, and verdict.clear covers 15 s of these
 START_ERROR_S = 7  # consumers and links are sampled every 5 s
 STREAMS = {"ORDERS": {}, "STATEMENTS": {}, "CLICKS": {"max_msgs": 300},
            "EMAILS": {"retention": "workqueue", "max_msgs": 500, "discard": "new"}}
@@ -318,6 +319,7 @@ def play(site, fault):
             expect(f"{name}: the metrics have a critical problem", site.critical_problems())
             expect(f"{name}: the pager is called", site.pages()[pages_before:])
     site.wait_until_calm("after " + name)
+    calm = time.monotonic()
     chat = [body["text"] for body in site.receiver.accepted("/slack")[chat_before:]]
     expect(f"{name}: the chat has {len(chat)} messages", len(chat) <= MESSAGES_MOST)
     print(*chat, sep="\n", flush=True)
@@ -325,6 +327,7 @@ def play(site, fault):
     expect(f"{name}: the post-mortem starts at {error_s:+.0f} s", abs(error_s) <= START_ERROR_S)
     if fault in OF_ONE_APPLICATION:
         expect(f"{name}: nothing was paged", not site.pages()[pages_before:], *site.pages()[pages_before:])
+    time.sleep(max(0, calm + APART_S - time.monotonic()))
 
 
 def faults(site):
