@@ -88,6 +88,20 @@ static void it_counts_repeats_and_says_who_gets_a_history_again(void **state)
                         "up to 40 finished messages; their set-aside folders stay");
 }
 
+static void messages_that_only_watchers_have_are_not_all_called_missing(void **state)
+{
+    (void)state;
+    const struct plan_tail tail = {.name = "ORDERS", .missing = 352, .is_unfetched = true};
+    const struct plan plan = {.strategy = &strategy_names_not_kept,
+                              .verb = VERB_RECONCILE,
+                              .from = "rg1",
+                              .to = "rg2",
+                              .tails = &tail,
+                              .tail_count = 1};
+    assert_string_equal(row_of(&plan, NULL, "To copy"),
+                        "up to 352 messages, less all that were replicated");
+}
+
 static void a_repair_shows_the_count_of_its_phrase(void **state)
 {
     struct plan_step step = {.id = "repair.A_MIRROR"};
@@ -518,6 +532,7 @@ int main(void)
         cmocka_unit_test(no_loss_is_promised_beside_a_finding_that_can_lose_messages),
         cmocka_unit_test(each_verb_says_what_it_does),
         cmocka_unit_test(it_counts_repeats_and_says_who_gets_a_history_again),
+        cmocka_unit_test(messages_that_only_watchers_have_are_not_all_called_missing),
         cmocka_unit_test(a_repair_shows_the_count_of_its_phrase),
         cmocka_unit_test(with_kept_names_it_says_what_really_moves),
         cmocka_unit_test(a_stream_with_two_kinds_of_steps_is_counted_once),
