@@ -80,12 +80,21 @@ static bool is_often_late(const struct model *model, const struct server_row *ro
     return row->late.count >= LATE_TIMES && model_age(model, row->late.mono_ns) <= PAUSE_NS;
 }
 
+/* If both were late about as often, the delay is on the way that their replies share. */
+static bool is_quicker(const struct model *model, const struct server_row *peer,
+                       const struct server_row *row)
+{
+    int64_t row_age_ns = model_age(model, row->late.mono_ns);
+    bool was_late = model_age(model, peer->late.mono_ns) <= wide_add(row_age_ns, PAUSE_NS);
+    return !was_late || peer->late.count < row->late.count - peer->late.count;
+}
+
 bool server_is_slow(const struct model *model, const struct server_row *row)
 {
     for (uint32_t i = 0; is_often_late(model, row) && i < model->server_count; i++) {
         const struct server_row *peer = &model->servers[i];
         if (peer->region == row->region && peer->state == SERVER_UP &&
-            !is_often_late(model, peer)) {
+            is_quicker(model, peer, row)) {
             return true;
         }
     }

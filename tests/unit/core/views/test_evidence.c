@@ -432,6 +432,17 @@ static void a_server_is_slow_only_repeatedly_and_beside_a_fast_one(void **state)
     assert_null(shown("server-slow"));
 }
 
+/* As when farshore's connection goes through a server that stalls. */
+static void replies_that_are_late_together_blame_no_server(void **state)
+{
+    (void)state;
+    reply_late(1, 1);
+    for (unsigned second = 0; second < 30; second++) {
+        reply_late(second < 8 ? 3 : second == 8 ? 1 : 0, 1);
+        assert_true(view_server_slowness(world.model, world_server_name(0)) <= 0);
+    }
+}
+
 static void a_reply_that_was_overtaken_blames_no_server(void **state)
 {
     (void)state;
@@ -619,6 +630,7 @@ int main(void)
         ONE(an_outdated_replica_that_restarts_alone_is_no_rollback),
         ONE(a_consumer_without_a_leader_has_no_count),
         ONE(a_server_is_slow_only_repeatedly_and_beside_a_fast_one),
+        ONE(replies_that_are_late_together_blame_no_server),
         ONE(a_reply_that_was_overtaken_blames_no_server),
         ONE(a_disabled_server_is_called_removed_only_if_the_meta_group_lacks_it),
         ONE(a_stalled_source_quotes_the_server),
