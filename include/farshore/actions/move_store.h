@@ -32,6 +32,7 @@ struct move_pair {
     const char *region;        /* whose connection to use */
     const char *stream_region; /* across domains: that of `stream`, if not `region`; else NULL */
     const char *account_key, *stream, *mirror;
+    bool needs_no_leader;                    /* query `stream` even if no meta leader responds */
     struct move_side stream_now, mirror_now; /* their texts are in `texts` */
     struct strbuf texts[4];
 };

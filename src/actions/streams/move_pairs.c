@@ -82,7 +82,8 @@ static void query_pair(struct api *api, struct move_pair *pair)
         return;
     }
     pair->stream_now.presence = query_fence(api, region, pair->stream);
-    if (pair->stream_now.presence == MOVE_PRESENT) {
+    if (pair->stream_now.presence == MOVE_PRESENT ||
+        (pair->stream_now.presence == MOVE_SILENT && pair->needs_no_leader)) {
         pair->stream_now = query_info(api, region, pair->stream, pair->texts + 2);
     }
 }

@@ -34,7 +34,8 @@ static bool query_streams(struct api *api, struct plan_live_facts *received, siz
             .stream_region = head->kind == MOVE_SWAP ? api_strategy(api)->scope(head->from) : NULL,
             .account_key = head->account_key,
             .stream = head->stream,
-            .mirror = head->mirror};
+            .mirror = head->mirror,
+            .needs_no_leader = head->verb == VERB_EVACUATE};
     }
     move_pairs_query(api, pairs, count);
     for (size_t i = 0; i < count && is_whole; i++) {

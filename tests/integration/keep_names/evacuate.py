@@ -5,7 +5,7 @@ killed        A run from a working region is killed at each kind of step, and a 
 way_home      After a drain, NEXT offers the failback, which needs no reconcile.
 planned_again With two dead servers, a run is killed at six steps, and a new machine makes a new plan each time.
 returning     Two dead servers return between a promotion and the delete.
-dying         The sick region dies in mid-run, and a failover finishes.
+dying*        The sick region dies after a promotion, a delete or a copy, and a failover finishes.
 clients_*     Applications in nats.go, nats.py and nats.js, connected to either region, are never restarted.
 
 Usage: evacuate.py FARSHORE STOP_AT
@@ -150,10 +150,10 @@ def returning(*programs):
         site.check_nothing_lost()
 
 
-def dying(*programs):
+def die_after(programs, step):
     with Sick(*programs, origins=PAIR) as site:
         site.start_load()
-        hold = Hold(site, "promote.JOBS")
+        hold = Hold(site, step)
         command = site.machine().begin("evacuate", waive=WAIVE, more=IN_ORDER, hold=hold)
         site.kill("east")
         hold.release()
@@ -164,6 +164,18 @@ def dying(*programs):
         site.check_evacuated()
         site.recover()
         site.check_nothing_lost()
+
+
+def dying(*programs):
+    die_after(programs, "promote.JOBS")
+
+
+def dying_erased(*programs):
+    die_after(programs, "erase.JOBS")
+
+
+def dying_copied(*programs):
+    die_after(programs, "mirror.JOBS")
 
 
 def survive(programs, loses_two):
@@ -193,7 +205,8 @@ def clients_two_dead(*programs):
 
 
 if __name__ == "__main__":
-    chosen = parts.select([killed, way_home, planned_again, returning, dying, clients_drained, clients_two_dead])
+    chosen = parts.select([killed, way_home, planned_again, returning, dying, dying_erased, dying_copied,
+                           clients_drained, clients_two_dead])
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")
         sys.exit(77)

@@ -61,8 +61,10 @@ const char *plan_recorded_config(const struct plan_ctx *ctx, const struct plan_s
     const struct plan_moves *moves = &ctx->facts->moves;
     for (size_t i = 0; i < moves->count; i++) {
         const struct plan_move *move = &moves->rows[i];
-        bool is_origin =
-            move->stream.presence == MOVE_FENCED && text_equal(move->head.stream, stream->origin);
+        bool may_be_fenced =
+            move->stream.presence == MOVE_FENCED ||
+            (move->stream.presence == MOVE_SILENT && move->head.verb == VERB_EVACUATE);
+        bool is_origin = may_be_fenced && text_equal(move->head.stream, stream->origin);
         bool is_former_mirror = move->head.kind == MOVE_RECLAIM &&
                                 move->mirror.presence == MOVE_FENCED &&
                                 text_equal(move->head.mirror, stream->origin);
@@ -166,6 +168,41 @@ static const char *account_of(const struct plan_ctx *ctx, const struct plan_move
 static bool is_asked(const struct plan_ctx *ctx, const struct plan_move *move)
 {
     return plan_is_named(ctx, account_of(ctx, move), move->head.account_key, move->head.stream);
+}
+
+/* True if the stream is silent, and the servers of `to` list none of its name. */
+static bool is_not_in_standby(const struct plan_ctx *ctx, const struct plan_move *move,
+                              const struct move_side *side, const char *name)
+{
+    uint32_t to = model_find_region(ctx->model, move->head.to);
+    const struct stream_row *row = plan_row_named(ctx->model, account_of(ctx, move), name);
+    return side->presence == MOVE_SILENT && to != ROW_NONE && judge_has_reported(ctx->model, to) &&
+           (row == NULL || row->region != to || row->gone_mono_ns != NEVER);
+}
+
+/*
+ * The region that an evacuation leaves may die, and take the meta quorum with it. Only the standby's
+ * streams respond then, and they show how far the move has come. The origin may be deleted already,
+ * which ERASE finds out after the rescue.
+ */
+static struct plan_move infer_silent_side(const struct plan_ctx *ctx, const struct plan_move *move)
+{
+    const struct move_head *head = &move->head;
+    struct plan_move known = *move;
+    uint32_t from = model_find_region(ctx->model, head->from);
+    if (head->verb != VERB_EVACUATE || head->kind != MOVE_RECLAIM || from == ROW_NONE ||
+        judge_answers(ctx->model, from)) {
+        return known;
+    }
+    enum stream_role interim = move_role(ctx->plan->strategy, &move->mirror, NULL);
+    if ((interim == STREAM_IS_WRITER || interim == STREAM_IS_UNOPENED) &&
+        is_not_in_standby(ctx, move, &move->stream, head->stream)) {
+        known.stream.presence = MOVE_FENCED;
+    } else if (move_role(ctx->plan->strategy, &move->stream, NULL) == STREAM_IS_WRITER &&
+               is_not_in_standby(ctx, move, &move->mirror, head->mirror)) {
+        known.mirror.presence = MOVE_ABSENT;
+    }
+    return known;
 }
 
 static bool knows_origin(const struct plan_ctx *ctx, const struct plan_move *move)
@@ -366,7 +403,7 @@ void plan_take_unfinished(struct plan_ctx *ctx)
     struct plan *plan = ctx->plan;
     const struct plan_moves *moves = &ctx->facts->moves;
     for (size_t i = 0; i < moves->count; i++) {
-        const struct plan_move *move = &moves->rows[i];
+        const struct plan_move known = infer_silent_side(ctx, &moves->rows[i]), *move = &known;
         if (text_equal(move->head.from, plan->from) && text_equal(move->head.to, plan->to) &&
             continues(ctx, move)) {
             add_stream(ctx, move);
