@@ -11,6 +11,7 @@
  */
 #include <stdio.h>
 
+#include "actions/steps/evacuation/step_quiesce.h"
 #include "executor.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/clock.h"
@@ -103,7 +104,8 @@ static bool is_final(struct step_ctx *ctx, const struct step_ops *ops, enum step
     if (checked == STEP_CHECK_NO_RESPONSE) {
         return api_was_denied(ctx->api, ctx->text) || ops->is_checked_once;
     }
-    return checked == STEP_CHECK_YES || is_reported || ops->is_checked_once;
+    return checked == STEP_CHECK_YES || is_reported || ops->is_checked_once ||
+           step_found_fence_lifted(ctx);
 }
 
 enum step_check run_find(struct step_ctx *ctx, const struct step_ops *ops, int64_t for_ns,
@@ -484,14 +486,16 @@ static void try_step(struct attempt *attempt)
     strbuf_destroy(&body);
 }
 
-/* The fence of a dead origin that this step is the first to rely on; RUN_NONE if there is none. */
+/* The fence of a dead or evacuated origin that this step is the first to rely on; RUN_NONE if there is none. */
 static size_t find_needed_fence(const struct executor *exec, size_t index)
 {
     const struct run_graph *graph = &exec->graph;
     const unsigned relies = STEP_OPENS_WRITES | STEP_DELETES_ORIGIN;
     size_t fence = RUN_NONE;
-    enum plan_kind own = exec->options->steps[index].kind;
-    if (own != DO_RESTORE && !step_kind_has(own, relies | STEP_COMMITS_PROMOTION)) {
+    const struct plan_step *own = &exec->options->steps[index];
+    bool reserves = own->kind == DO_FILL && plan_step_value(own, PLAN_ORIGIN) != NULL;
+    if (!reserves && own->kind != DO_QUIESCE && own->kind != DO_RESTORE &&
+        !step_kind_has(own->kind, relies | STEP_COMMITS_PROMOTION)) {
         return RUN_NONE;
     }
     for (size_t i = graph->lane_first[graph->nodes[index].lane]; i < index;
@@ -507,16 +511,20 @@ static size_t find_needed_fence(const struct executor *exec, size_t index)
 }
 
 /* The step after that fence which proves that an evacuated origin has no quorum; RUN_NONE if there is
- * none. One that drains does not count, because later steps have built on the mirror's end. */
+ * none. It may be this step. A drain is not repeated once a snapshot has built on the mirror's end. */
 static size_t find_quiesce(const struct executor *exec, size_t fence, size_t index)
 {
-    for (size_t i = fence; i < index; i = exec->graph.nodes[i].next) {
-        const struct plan_step *step = &exec->options->steps[i];
-        if (step->kind == DO_QUIESCE && plan_step_value(step, PLAN_CATCH_UP) == NULL) {
-            return i;
+    size_t quiesce = RUN_NONE;
+    for (size_t i = fence; i <= index; i = exec->graph.nodes[i].next) {
+        const struct plan_step *steps = exec->options->steps;
+        if (steps[i].kind == DO_QUIESCE) {
+            quiesce = i;
+        } else if (steps[i].kind == DO_SNAPSHOT && quiesce != RUN_NONE &&
+                   plan_step_value(&steps[quiesce], PLAN_CATCH_UP) != NULL) {
+            return RUN_NONE;
         }
     }
-    return RUN_NONE;
+    return quiesce;
 }
 
 /*
@@ -542,7 +550,7 @@ static bool renew_fence(const struct attempt *attempt)
                       step_query_stream(&ctx, ctx.step->stream, &info) == STEP_CHECK_NO_RESPONSE)) {
         run_step(exec, fence, &result);
     }
-    if (result.end == STEP_END_OK && quiesce != RUN_NONE) {
+    if (result.end == STEP_END_OK && quiesce < attempt->index) {
         run_step(exec, quiesce, &result);
     }
     api_reply_end(&info);
@@ -568,6 +576,8 @@ static void try_with_retries(struct attempt *attempt)
             (void)wait_pause(&attempt->wait);
         } else if (may_wait(attempt) && renew_fence(attempt)) {
             ctx->was_sent = false; /* it was refused, so the next attempt need not wait for it */
+        } else if (step_found_fence_lifted(ctx) && !attempt->is_guarded && may_wait(attempt)) {
+            (void)wait_pause(&attempt->wait); /* the meta leader had not applied the fence yet */
         } else {
             break;
         }

@@ -87,6 +87,10 @@ class EvacuatedSite(GatewaySite):
 class EvacuationStory(Story):
     leaving_verb = "evacuate"
 
+    def __init__(self, *arguments):
+        super().__init__(*arguments)
+        self.responder.waivers.add("G25")  # the last server has only followers of the consumers, as after a partial crash
+
     def with_meta_leader(self, action):
         """Four of six servers still have a quorum."""
         self.site.wait_for_meta_leader()

@@ -4,12 +4,16 @@
  * Rules: a replica that lacks the fence may be elected later, so each one that reports must show it.
  *        If the silent ones are a quorum, the guards must confirm their death.
  *        A slow leader may still acknowledge a write after the drain. ERASE copies such messages.
+ *        An application's update may lift the fence. The run then renews it, and repeats this step.
  * See:   origin_replicas.c; core/plan/promotion/plan_evacuate.c
  */
+#include "step_quiesce.h"
+
 #include <inttypes.h>
 
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
+#include "farshore/core/health/view_subjects.h"
 #include "origin_replicas.h"
 
 #define STILL_NS (500 * NS_PER_MS) /* for the writes that were accepted before the fence */
@@ -17,8 +21,15 @@
 struct step_quiesce {
     int64_t since_ns; /* since when the fenced origin is known to end at last_seq; 0 never */
     uint64_t last_seq;
+    bool is_lifted;
     struct origin_replicas replicas;
 };
+
+bool step_found_fence_lifted(const struct step_ctx *ctx)
+{
+    const struct step_quiesce *state = ctx->state;
+    return ctx->step->kind == DO_QUIESCE && state != NULL && state->is_lifted;
+}
 
 static enum step_check check_dead(struct step_ctx *ctx)
 {
@@ -77,16 +88,41 @@ static enum step_check check_drained(struct step_ctx *ctx, const struct origin_r
                        ctx->step->expect, replicas->last_seq);
 }
 
+/* Has FILL ended the mirroring since a drain? That drain's end then stays, and ERASE copies what follows it. */
+static enum step_check query_filled(struct step_ctx *ctx)
+{
+    if (step_value(ctx, STEP_DRAINED) == NULL) {
+        return STEP_CHECK_NO;
+    }
+    struct api_reply reply = {0};
+    enum step_check checked = step_query_expected(ctx, &reply) == STEP_CHECK_YES
+                                  ? step_check_of(!step_info_of(&reply).config.is_mirror)
+                                  : STEP_CHECK_NO_RESPONSE;
+    api_reply_end(&reply);
+    return checked;
+}
+
 static enum step_check check_quiet(struct step_ctx *ctx)
 {
-    struct origin_replicas *replicas = &((struct step_quiesce *)ctx->state)->replicas;
+    struct step_quiesce *state = ctx->state;
+    struct origin_replicas *replicas = &state->replicas;
     int64_t asked_ns = clock_mono_ns();
     enum step_check checked = origin_query_fenced(ctx, replicas);
+    state->is_lifted = replicas->unfenced[0] != '\0' &&
+                       step_query_listed(ctx, SUBJECT_PARKING ">") == STEP_CHECK_NO;
+    if (state->is_lifted) {
+        state->since_ns = 0;
+        return step_report(ctx, STEP_CHECK_NO,
+                           "an update of %.200s has lifted its fence: stop the applications that "
+                           "update it, and resume the run",
+                           ctx->step->stream);
+    }
     if (checked != STEP_CHECK_YES) {
         return checked;
     }
-    if (step_has_planned(ctx, PLAN_CATCH_UP)) {
-        return check_drained(ctx, replicas, asked_ns);
+    checked = step_has_planned(ctx, PLAN_CATCH_UP) ? query_filled(ctx) : STEP_CHECK_YES;
+    if (checked != STEP_CHECK_YES) {
+        return checked == STEP_CHECK_NO ? check_drained(ctx, replicas, asked_ns) : checked;
     }
     if (replicas->may_be_cut_off && check_dead(ctx) != STEP_CHECK_YES) {
         return STEP_CHECK_NO_RESPONSE;

@@ -140,8 +140,10 @@ static enum step_check check_subjects(struct step_ctx *ctx)
     }
     enum step_check checked =
         ctx->step->kind == DO_FENCE ? check_fenced(ctx) : step_check_assigned(ctx);
-    /* A dead leader would time out: query only at the first check, or if it responded before. */
-    bool should_query = checked == STEP_CHECK_YES && (fence->has_leader || !fence->was_checked);
+    /* A dead leader would time out: query only at the first check, or if it responded before. In an
+     * evacuation, QUIESCE queries every replica. */
+    bool should_query = checked == STEP_CHECK_YES && (fence->has_leader || !fence->was_checked) &&
+                        !step_has_planned(ctx, PLAN_ORIGIN);
     fence->was_checked = true;
     if (!should_query) {
         return checked;
@@ -397,6 +399,11 @@ static enum fs_status execute_fence(struct step_ctx *ctx, struct api_reply *repl
                        check_fenced(ctx) == STEP_CHECK_NO;
          sent++) {
         status = set_subjects(ctx, reply, err);
+    }
+    /* A read-back would wait in vain if an update has lifted the fence since. QUIESCE notices that. */
+    if (status == ST_OK && reply->outcome == OUTCOME_OK && step_has_planned(ctx, PLAN_ORIGIN)) {
+        reply->is_confirmed = true;
+        step_note(ctx, "%.255s no longer has its subjects", ctx->step->stream);
     }
     return status;
 }

@@ -7,7 +7,10 @@
  *        old sequence. A sequence without a message is used up by a marker, which is then purged.
  *        The servers remember a purged marker's Nats-Msg-Id for the duplicate window.
  *        A name swap has a second FILL, only for the ids, because its copy is a mirror too.
- * Rules: if there is nothing to add, nothing is sent. The step can be repeated from any point.
+ *        In an evacuation the stream first gets a reserving subject (core/formats/move.h) too. The servers
+ *        refuse that while the origin is not fenced, and afterwards refuse every update that would lift
+ *        the fence. So the mirroring never ends while an application can still reopen the origin.
+ * Rules: if there is nothing to add or to reserve, nothing is sent. The step can be repeated from any point.
  *        A marker is published only after a purge has worked, into free space, and while the
  *        consumers that would deliver it are paused.
  *        Publishers wait for the promotion, so a refusal is reported and does not stop it.
@@ -25,6 +28,7 @@
 #include "actions/reconcile/copy_message.h"
 #include "actions/steps/consumers/marker_pause.h"
 #include "actions/steps/mirrors/room.h"
+#include "farshore/actions/pair_store.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -65,14 +69,15 @@ struct fill {
     /* The private subjects, and the one to which markers are published. */
     char prefix[STEP_SUBJECT_BYTES], pattern[2 * STEP_SUBJECT_BYTES],
         marker[2 * STEP_SUBJECT_BYTES];
-    uint64_t last_seq;      /* the stream's, as far as it has acknowledged */
-    size_t pending, bytes;  /* of the publishes without an ack */
-    uint64_t added, unused; /* messages and markers */
-    uint64_t space;         /* for so many markers at a time */
-    size_t known, carried;  /* the acks without an error, and those of them for ids */
-    bool is_swap;           /* the stream is the copy that gets the name */
-    bool is_open;           /* the stream may have the transform or the raised limits */
-    bool has_ids;           /* they were read during the drain */
+    char reserving[SUBJECT_BYTES]; /* "" if the stream reserves nothing */
+    uint64_t last_seq;             /* the stream's, as far as it has acknowledged */
+    size_t pending, bytes;         /* of the publishes without an ack */
+    uint64_t added, unused;        /* messages and markers */
+    uint64_t space;                /* for so many markers at a time */
+    size_t known, carried;         /* the acks without an error, and those of them for ids */
+    bool is_swap;                  /* the stream is the copy that gets the name */
+    bool is_open;                  /* the stream may have the transform or the raised limits */
+    bool has_ids;                  /* they were read during the drain */
     bool has_markers, has_paused;
 };
 
@@ -172,6 +177,10 @@ static enum fs_status read_config(struct fill *fill, const struct stream_info *i
     number_print_u64(numbers[3], is_window_allowed ? planned->duplicate_window_ns : own.max_age_ns);
     strbuf_put_char(&subjects, '[');
     strbuf_put_json(&subjects, fill->pattern);
+    if (fill->reserving[0] != '\0') {
+        strbuf_put_char(&subjects, ',');
+        strbuf_put_json(&subjects, fill->reserving);
+    }
     strbuf_put_char(&subjects, ']');
     const struct edit edits[] = {{"mirror", NULL},
                                  {"mirror_direct", "false"},
@@ -214,18 +223,58 @@ static enum fs_status send_open(struct fill *fill, struct overrides_room room)
     return status;
 }
 
-/* Without a wildcard nothing reserves the subjects, so the owner's update could lower the limits again. */
-static bool may_raise_in_swap(const struct fill *fill)
+/* False, and "", if no subject of the plan has a wildcard. */
+static bool find_reserving(const struct fill *fill, char reserving[SUBJECT_BYTES])
 {
     struct json_span subjects = fill->planned.subjects;
-    char reserving[SUBJECT_BYTES], subject[SUBJECT_BYTES];
+    char subject[SUBJECT_BYTES];
     for (struct json_list list = json_list(subjects, ""); json_list_string(&list);) {
         if (json_get_text(list.item, "", subject, sizeof(subject)) &&
             subject_reserve(subject, reserving)) {
             return true;
         }
     }
+    reserving[0] = '\0';
     return false;
+}
+
+/* Without a wildcard nothing reserves the subjects, so the owner's update could lower the limits again. */
+static bool may_raise_in_swap(const struct fill *fill)
+{
+    char reserving[SUBJECT_BYTES];
+    return find_reserving(fill, reserving);
+}
+
+static bool is_origin_fenced(const struct fill *fill)
+{
+    struct step_ctx ctx = *fill->ctx;
+    struct plan_step origin = *ctx.step;
+    origin.stream = origin.expect;
+    ctx.step = &origin;
+    return step_query_listed(&ctx, SUBJECT_PARKING ">") != STEP_CHECK_NO;
+}
+
+/*
+ * A refusal ends the attempt, and the run then renews the fence. The meta leader also counts an update
+ * that it has only proposed, so the request is repeated until the origin is listed without its fence.
+ */
+static enum fs_status reserve_subjects(struct fill *fill)
+{
+    struct wait wait = wait_begin(WAIT_OVERLAP);
+    enum fs_status status = ST_OK;
+    do {
+        err_reset(fill->err);
+        status = change(fill, JS_STREAM_UPDATE, fill->config.text);
+    } while (status == ST_REFUSED && fill->reply->code == API_SUBJECTS_OVERLAP &&
+             is_origin_fenced(fill) && wait_retry(&wait));
+    if (status == ST_REFUSED && fill->reply->code == API_SUBJECTS_OVERLAP) {
+        err_reset(fill->err);
+        return err_set(fill->err, status,
+                       "%.100s or another stream has the subjects that %.100s needs: stop the "
+                       "applications that update that stream, and resume the run",
+                       fill->ctx->step->expect, fill->ctx->step->stream);
+    }
+    return status;
 }
 
 /* End the mirroring, and set fill->space. The account may not allow a higher max_bytes. */
@@ -602,7 +651,13 @@ static enum fs_status fill_stream(struct fill *fill, struct api_reply *reply,
         return clean_up(fill);
     }
     bool has_begun = move_is_being_filled(info.config.raw);
+    /* A stream that refuses purges could not take up an interrupted attempt. */
+    bool reserves = step_has_planned(fill->ctx, PLAN_ORIGIN) && !info.config.deny_purge &&
+                    find_reserving(fill, fill->reserving);
     enum fs_status status = read_config(fill, &info);
+    if (status == ST_OK && reserves && !has_begun) {
+        status = reserve_subjects(fill);
+    }
     if (status == ST_OK && !has_begun && fill->is_swap) {
         status = mark_mirrored(fill, info.state.last_seq);
     }

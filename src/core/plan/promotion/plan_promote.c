@@ -504,7 +504,7 @@ static void add_evacuations(struct plan_ctx *ctx)
         if (plan_needs_fence(plan, stream)) {
             has_fence = true;
             plan_add_shedding(ctx, stream);
-            plan_add_fence(ctx, stream, false);
+            plan_put_origin_servers(ctx, stream, plan_add_fence(ctx, stream, false));
             plan_add_quiesce(ctx, stream);
         }
         add_snapshots(ctx, one);

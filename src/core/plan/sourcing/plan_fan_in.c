@@ -23,6 +23,7 @@
 #include "core/plan/moves/plan_unfinished.h"
 #include "core/plan/plan_index.h"
 #include "core/plan/plan_select.h"
+#include "core/plan/promotion/plan_evacuate.h"
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -296,6 +297,9 @@ void plan_add_fill(struct plan_ctx *ctx, const struct plan_stream *stream,
     step_add_bool(plan, step, "has_sources", plan_sets(raws->own, "sources"));
     step_add_number(plan, step, PLAN_GAP, (uint64_t)stream->naming.gap.sequences);
     plan_put_carried_ids(plan, stream, step);
+    if (stream->recipe == RECIPE_IN_PLACE) { /* it then reserves a living origin's subjects */
+        plan_put_origin_servers(ctx, stream, step);
+    }
 }
 
 /* STREAM.UPDATE of a sourcing stream that changes the name of one of its sources. */

@@ -5,6 +5,8 @@ fs_test(run WRAP api_read api_change journal_outcome journal_end journal_value n
 fs_test(run_choice)
 fs_test(run_consumers WRAP api_read api_change journal_outcome journal_end journal_value)
 fs_test(run_copy)
+fs_test(run_lifted WRAP api_read api_change journal_outcome journal_end journal_value nanosleep
+        clock_mono_ns)
 fs_test(run_look WRAP nanosleep clock_mono_ns)
 fs_test(run_postponed WRAP api_read api_change journal_outcome journal_end journal_value nanosleep clock_mono_ns)
 fs_test(run_graph)
