@@ -103,10 +103,26 @@ static bool fits_in_snapshot(const struct step_region *region)
            region->now->has_quorum == TRI_YES && region->now->has_lock != TRI_NO;
 }
 
+/* An evacuated region has died after its last promotion. The failover that finishes that begins with a rescue. */
+static bool finishes_with_rescue(const struct situation *now)
+{
+    const struct alarm_view *alarm = &now->alarms.first[ALARM_UNFINISHED];
+    for (size_t i = 0; i < now->region_count; i++) {
+        const struct step_region *from = &now->regions[i];
+        if (text_equal(from->name, alarm->from) && from->verdict == VERDICT_DOWN &&
+            !from->has_origins) {
+            return text_equal(alarm->verb, name_of(&names_plan_verb, VERB_EVACUATE)) &&
+                   now->has_rescue == TRI_YES;
+        }
+    }
+    return false;
+}
+
 static bool fits_unfinished(const struct step_region *region)
 {
-    return region->now->unfinished.region == region && region->now->has_quorum == TRI_YES &&
-           region->now->has_lock != TRI_NO;
+    const struct situation *now = region->now;
+    return now->unfinished.region == region && now->has_lock != TRI_NO &&
+           (now->has_quorum == TRI_YES || finishes_with_rescue(now));
 }
 
 static bool fits_stale(const struct step_region *region)

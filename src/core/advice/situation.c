@@ -875,7 +875,10 @@ static void read_stopped_run(const struct model *model, enum run_place place,
     if (run->except == NULL) {
         read_obstacle(model, place, run, out);
     }
-    out->open_failover = is_live_move || is_back_with_streams ? NULL : run->run;
+    /* An evacuation's plan has no rescue, and waits for its origins. */
+    bool has_lost_region = text_equal(run->verb, name_of(&names_plan_verb, VERB_EVACUATE)) &&
+                           from != NULL && from->verdict == VERDICT_DOWN;
+    out->open_failover = is_live_move || is_back_with_streams || has_lost_region ? NULL : run->run;
 }
 
 /* Only the newest run that changes the writer can be resumed, if it stopped. A later run makes the

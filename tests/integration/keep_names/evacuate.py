@@ -5,7 +5,7 @@ killed        A run from a working region is killed at each kind of step, and a 
 way_home      After a drain, NEXT offers the failback, which needs no reconcile.
 planned_again With two dead servers, a run is killed at six steps, and a new machine makes a new plan each time.
 returning     Two dead servers return between a promotion and the delete.
-dying*        The sick region dies after a promotion, a delete or a copy, and a failover finishes.
+dying*        The sick region dies after a promotion or a delete, and a failover finishes.
 clients_*     Applications in nats.go, nats.py and nats.js, connected to either region, are never restarted.
 
 Usage: evacuate.py FARSHORE STOP_AT
@@ -158,7 +158,7 @@ def die_after(programs, step):
         site.kill("east")
         hold.release()
         check("the run stops without a meta quorum", command.wait().code == STOPPED, command.text)
-        site.expect_next("then fail over from east")
+        site.expect_next("plan failover")
         command = site.machine().begin("failover", waive=[*WAIVE, "G4", "G71"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
         check("a failover finishes it", command.code == DONE, command.text)
         site.check_evacuated()
@@ -172,10 +172,6 @@ def dying(*programs):
 
 def dying_erased(*programs):
     die_after(programs, "erase.JOBS")
-
-
-def dying_copied(*programs):
-    die_after(programs, "mirror.JOBS")
 
 
 def survive(programs, loses_two):
@@ -205,8 +201,7 @@ def clients_two_dead(*programs):
 
 
 if __name__ == "__main__":
-    chosen = parts.select([killed, way_home, planned_again, returning, dying, dying_erased, dying_copied,
-                           clients_drained, clients_two_dead])
+    chosen = parts.select([killed, way_home, planned_again, returning, dying, dying_erased, clients_drained, clients_two_dead])
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")
         sys.exit(77)

@@ -50,12 +50,13 @@ static bool responds_from(struct step_ctx *ctx, const char *cluster)
     return responds;
 }
 
-/* The name may be taken again at once: by this step, or by an application if no interim stream has
- * the subjects. */
+/* The name may be taken again at once: by this step, by an application if no interim stream has
+ * the subjects, or by an earlier run's request that has waited for the meta quorum. */
 static bool is_recreated(struct step_ctx *ctx)
 {
     const struct step_copy *copy = ctx->state;
-    bool may_be_taken = ctx->step->expect == NULL || copy->has_cloned || ctx->was_sent;
+    bool may_be_taken = ctx->step->expect == NULL || copy->has_cloned || ctx->was_sent ||
+                        step_has_planned(ctx, "may_be_recreated");
     return may_be_taken && responds_from(ctx, ctx->step->region);
 }
 
@@ -78,7 +79,14 @@ static enum step_check query_origin(struct step_ctx *ctx)
     }
     api_reply_end(&reply);
     checked = step_query_listed(ctx, NULL);
-    return checked == STEP_CHECK_YES && is_recreated(ctx) ? STEP_CHECK_NO : checked;
+    if (checked != STEP_CHECK_YES || is_recreated(ctx)) {
+        return checked == STEP_CHECK_YES ? STEP_CHECK_NO : checked;
+    }
+    return step_has_planned(ctx, "may_be_recreated")
+               ? step_report(ctx, STEP_CHECK_NO_RESPONSE,
+                             "%.200s is not the fenced origin, and does not respond from %.100s",
+                             ctx->step->stream, ctx->step->region)
+               : STEP_CHECK_YES;
 }
 
 static enum step_check check_erased(struct step_ctx *ctx)

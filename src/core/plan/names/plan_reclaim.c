@@ -230,6 +230,10 @@ static void add_erase(struct plan_ctx *ctx, const struct plan_stream *stream)
     step_add_number(plan, step, PLAN_SUCCESSOR_SEQ, plan_replicated_seq(ctx, stream));
     step_add_text(plan, step, "home", plan->from);
     step_add_text(plan, step, PLAN_TAIL, tail);
+    /* A plan without a meta leader cannot see how far an evacuation has come (plan_unfinished.c). */
+    step_add_flag(plan, step, "may_be_recreated",
+                  plan_continues(stream) && json_is_text(json_span_text(stream->record), "verb",
+                                                         name_of(&names_plan_verb, VERB_EVACUATE)));
     plan_put_origin_servers(ctx, stream, step);
 }
 

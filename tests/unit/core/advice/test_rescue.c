@@ -147,6 +147,23 @@ static void a_running_failover_raises_no_alarm(void **state)
     assert_true(rescue().is_alarm);
 }
 
+/* Its plan has no rescue, so a resume would stop again. */
+static void a_failover_finishes_an_evacuation_whose_region_has_died(void **state)
+{
+    (void)state;
+    end_rescue();
+    post_run("evacuate", ACT_STOPPED, (const char *const[]){"erase.ORDERS", NULL});
+    world_post(&world, &(struct event){.type = EVT_MOVE,
+                                       .u.move = {.verb = "evacuate",
+                                                  .from = "rg1",
+                                                  .to = "rg2",
+                                                  .account = "APP",
+                                                  .account_key = "APP",
+                                                  .stream = "ORDERS"}});
+    pass(15);
+    CONTAINS(step().text, "run failover, which plans only what remains");
+}
+
 static void the_polls_get_a_moment_to_show_a_removal(void **state)
 {
     (void)state;
@@ -244,6 +261,7 @@ int main(void)
         TEST(a_renewal_between_two_polls_starts_the_countdown_again),
         TEST(a_later_process_shows_a_bound_until_it_reads_the_run),
         TEST(a_running_failover_raises_no_alarm),
+        TEST(a_failover_finishes_an_evacuation_whose_region_has_died),
         TEST(the_polls_get_a_moment_to_show_a_removal),
         TEST(a_paused_standby_server_is_a_reason_to_try_again),
         TEST(a_rescue_that_is_no_longer_needed_raises_no_alarm),

@@ -13,7 +13,7 @@
 
 static struct servers {
     int64_t now_ns;
-    bool is_region_up, exists, is_fenced;
+    bool is_region_up, exists, is_fenced, is_in_standby;
     unsigned pings, deletes;
 } servers;
 
@@ -48,6 +48,8 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
             servers.exists && (servers.is_fenced || strstr(request->body, "subject") == NULL);
         strbuf_printf(&reply->body, "{\"total\":1,\"limit\":1024,\"streams\":[\"%s\"]}",
                       is_listed ? "A" : "B");
+    } else if (servers.is_in_standby) {
+        strbuf_put(&reply->body, "{\"config\":{},\"cluster\":{\"name\":\"rg2\"}}");
     } else { /* a dead stream does not respond */
         reply->outcome = servers.exists ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
         reply->code = servers.exists ? 0 : API_NO_STREAM;
@@ -125,11 +127,27 @@ static void an_unfenced_origin_is_not_a_deleted_one(void **state)
     assert_int_equal(step_ops_erase.check(&ctx), STEP_CHECK_YES);
 }
 
+static void an_evacuation_may_have_created_the_new_stream(void **state)
+{
+    struct plan_step continued = step;
+    (void)state;
+    continued.region = "rg2";
+    continued.expect = "M";
+    continued.values[continued.value_count++] = (struct plan_value){"may_be_recreated", "true"};
+    ctx.step = &continued;
+    servers.is_fenced = false;
+    assert_int_equal(step_ops_erase.check(&ctx), STEP_CHECK_NO_RESPONSE); /* no leader yet */
+    servers.is_in_standby = true;
+    assert_int_equal(step_ops_erase.check(&ctx), STEP_CHECK_YES);
+    ctx.step = &step;
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(one_unanswered_ping_serves_for_half_a_second, begin, end),
         cmocka_unit_test_setup_teardown(an_unfenced_origin_is_not_a_deleted_one, begin, end),
+        cmocka_unit_test_setup_teardown(an_evacuation_may_have_created_the_new_stream, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -78,6 +78,8 @@ static void a_promoted_stream_gets_its_name(void **state)
     assert_null(fail_over(SILENT, WRITER)->lack);
     assert_true(has_step("rescue") && has_step("erase.AGENTESE") && has_step("mirror.AGENTESE"));
     assert_false(has_step("promote.AGENTESE"));
+    /* The rescue may let through a create that the evacuation has sent. */
+    assert_non_null(plan_step_value(plan_world_step(plan, "erase.AGENTESE"), "may_be_recreated"));
 }
 
 static void a_filled_mirror_is_promoted_after_a_new_fence(void **state)
