@@ -175,10 +175,33 @@ static bool is_flip_left(const struct run_options *options, size_t index)
     return at < options->step_count;
 }
 
+/* True if the promotion that relies on this QUIESCE is still to be done. A snapshot has built on a drain's end. */
+static bool is_promotion_left(const struct run_options *options, size_t index)
+{
+    const struct plan_step *quiesce = &options->steps[index];
+    bool drains = plan_step_value(quiesce, PLAN_CATCH_UP) != NULL;
+    for (size_t i = index; i < options->step_count; i++) {
+        const struct plan_step *later = &options->steps[i];
+        bool relies =
+            step_kind_has(later->kind, STEP_OPENS_WRITES) || (drains && later->kind == DO_SNAPSHOT);
+        if (relies && text_equal(later->account, quiesce->account) &&
+            text_equal(strchr(later->id, '.'), strchr(quiesce->id, '.'))) {
+            return options->logged->steps[i].state != STEP_DONE;
+        }
+    }
+    return false;
+}
+
 bool run_is_done(const struct run_options *options, size_t index)
 {
+    enum plan_kind kind = options->steps[index].kind;
+    if (options->logged == NULL || options->logged->steps[index].state != STEP_DONE) {
+        return false;
+    }
+    if (kind == DO_QUIESCE) { /* the fence may have been lifted and renewed since */
+        return !is_promotion_left(options, index);
+    }
     /* Repeat a VERIFY before a pending flip: its result from before the resume may be stale. */
-    return options->logged != NULL && options->logged->steps[index].state == STEP_DONE &&
-           !(options->steps[index].kind == DO_VERIFY && is_flip_left(options, index) &&
+    return !(kind == DO_VERIFY && is_flip_left(options, index) &&
              !is_reclaim_begun(options, index));
 }

@@ -1,12 +1,14 @@
 /*
- * test_run_lifted.c - an application's create-or-update lifts an evacuated origin's fence at any moment.
+ * test_run_lifted.c - an evacuation's fence and drain: an application's create-or-update lifts the fence at any
+ * moment, the process dies, or the mirror stalls.
  *
- * The linker gives us the servers, the journal and the clock (CMakeLists.txt). The origin A has one
- * replica, which accepts a write whenever it is not fenced. Its mirror is M.
+ * The linker gives us the servers, the journal and the clock (CMakeLists.txt). The origins A and B have one
+ * replica, which accepts a write whenever it is not fenced. Their mirrors are M and N.
  */
 #include "support/cmocka_all.h"
 
 #include <inttypes.h>
+#include <limits.h>
 #include <string.h>
 #include <time.h>
 
@@ -18,51 +20,86 @@
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/stream_info.h"
 
-#define FENCED "{\"subjects\":[\"_FENCED.A.>\"]}"
+#define FENCED(name) "{\"subjects\":[\"_FENCED." name ".>\"]}"
 #define WILDCARD "{\"subjects\":[\"own.>\"]}"
 #define LITERAL "{\"subjects\":[\"own.new\"]}"
 #define ORIGIN "{\"region\":\"east\",\"servers\":[\"e1\"],\"replicas\":1}"
 #define UPDATES 3 /* by the application, at requests that follow each other */
 
+#define PAIR_STEPS 4
+
+struct pair {
+    const char *origin, *mirror, *fenced;
+    char mirror_config[512];
+    bool is_fenced, is_stalled;
+    uint64_t origin_seq, mirror_seq;
+    unsigned lag; /* requests until the mirror copies again */
+};
+
 static struct {
     int64_t now_ns;
     const char *own; /* the config that the application declares */
-    char mirror[512];
-    bool is_fenced;
-    uint64_t origin_seq, mirror_seq, drained_seq;
+    struct pair pairs[2];
+    uint64_t drained_seq;
     unsigned requests, first_update, lifts;
 } world;
 
-static bool mirror_has_subjects(void)
+static struct pair *const a = &world.pairs[0], *const b = &world.pairs[1];
+
+static bool mirror_has_subjects(const struct pair *pair)
 {
-    return strstr(world.mirror, "\"own.") != NULL;
+    return strstr(pair->mirror_config, "\"own.") != NULL;
+}
+
+static bool is_mirroring(const struct pair *pair)
+{
+    return stream_config_of_text(pair->mirror_config).is_mirror;
 }
 
 static void begin_request(struct api_reply *reply)
 {
     unsigned at = world.requests++;
-    if (at >= world.first_update && at < world.first_update + UPDATES && !mirror_has_subjects()) {
-        world.lifts += world.is_fenced ? 1 : 0;
-        world.is_fenced = false;
+    if (at >= world.first_update && at - world.first_update < UPDATES && !mirror_has_subjects(a)) {
+        world.lifts += a->is_fenced ? 1 : 0;
+        a->is_fenced = false;
     }
-    world.origin_seq += world.is_fenced ? 0 : 1;
-    if (stream_config_of_text(world.mirror).is_mirror) {
-        world.mirror_seq = world.origin_seq;
+    for (struct pair *pair = a; pair <= b; pair++) {
+        pair->origin_seq += pair->is_fenced ? 0 : 1;
+        pair->lag -= pair->lag > 0 ? 1 : 0;
+        if (is_mirroring(pair) && !pair->is_stalled && pair->lag == 0) {
+            pair->mirror_seq = pair->origin_seq;
+        }
     }
     api_reply_end(reply);
     *reply = (struct api_reply){.outcome = OUTCOME_OK};
     strbuf_init(&reply->body, alloc_heap());
 }
 
-static void put_info(bool is_origin, struct strbuf *out)
+/* The pair of the stream that ends the subject. */
+static struct pair *find_pair(const char *subject, bool *is_origin)
 {
-    const char *origin = world.is_fenced ? FENCED : world.own;
+    const char *name = strrchr(subject, '.') + 1;
+    struct pair *pair = text_equal(name, b->origin) || text_equal(name, b->mirror) ? b : a;
+    *is_origin = text_equal(name, pair->origin);
+    return pair;
+}
+
+static void put_info(const struct pair *pair, bool is_origin, struct strbuf *out)
+{
+    const char *origin = pair->is_fenced ? pair->fenced : world.own;
     strbuf_printf(out,
                   "{\"name\":\"%s\",\"config\":%s,\"cluster\":{\"leader\":\"e1\"},"
                   "\"state\":{\"messages\":1,\"bytes\":9,\"first_seq\":1,\"last_seq\":%" PRIu64
                   "}}",
-                  is_origin ? "A" : "M", is_origin ? origin : world.mirror,
-                  is_origin ? world.origin_seq : world.mirror_seq);
+                  is_origin ? pair->origin : pair->mirror, is_origin ? origin : pair->mirror_config,
+                  is_origin ? pair->origin_seq : pair->mirror_seq);
+}
+
+static void put_names(bool are_fenced, struct strbuf *out)
+{
+    bool has_a = a->is_fenced == are_fenced, has_b = b->is_fenced == are_fenced;
+    strbuf_printf(out, "{\"total\":%d,\"limit\":1024,\"streams\":[%s%s%s]}", has_a + has_b,
+                  has_a ? "\"A\"" : "", has_a && has_b ? "," : "", has_b ? "\"B\"" : "");
 }
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,misc-unused-parameters) */
@@ -91,18 +128,20 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
 {
     begin_request(reply);
     if (text_equal(request->subject, JS_STREAM_NAMES)) {
-        bool is_listed = (strstr(request->body, "_FENCED.") != NULL) == world.is_fenced;
-        strbuf_printf(&reply->body, "{\"total\":1,\"limit\":1024,\"streams\":[%s]}",
-                      is_listed ? "\"A\"" : "");
+        put_names(strstr(request->body, "_FENCED.") != NULL, &reply->body);
     } else if (text_equal(request->subject, SYS_PING_JSZ)) {
         strbuf_put(&reply->body, "{\"server\":{\"name\":\"e1\",\"cluster\":\"east\"},\"data\":{"
                                  "\"meta_cluster\":{\"leader\":\"e1\",\"cluster_size\":1},"
                                  "\"account_details\":[{\"name\":\"APP\",\"id\":\"APP\","
                                  "\"stream_detail\":[");
-        put_info(true, &reply->body);
+        put_info(a, true, &reply->body);
+        strbuf_put(&reply->body, ",");
+        put_info(b, true, &reply->body);
         strbuf_put(&reply->body, "]}]}}\n");
     } else {
-        put_info(text_equal(request->subject, JS_STREAM_INFO "A"), &reply->body);
+        bool is_origin = false;
+        const struct pair *pair = find_pair(request->subject, &is_origin);
+        put_info(pair, is_origin, &reply->body);
     }
     return ST_OK;
 }
@@ -111,15 +150,17 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
                                  const struct api_request *request, struct api_reply *reply,
                                  struct err *err)
 {
+    bool is_origin = false;
+    struct pair *pair = find_pair(request->subject, &is_origin);
     begin_request(reply);
-    if (text_equal(request->subject, JS_STREAM_UPDATE "A")) {
-        world.is_fenced = true;
-    } else if (!world.is_fenced && strstr(request->body, "\"own.") != NULL) {
+    if (is_origin) {
+        pair->is_fenced = true;
+    } else if (!pair->is_fenced && strstr(request->body, "\"own.") != NULL) {
         reply->outcome = OUTCOME_REFUSED;
         reply->code = API_SUBJECTS_OVERLAP;
     } else {
-        text_copy(world.mirror, sizeof(world.mirror), request->body);
-        put_info(false, &reply->body);
+        text_copy(pair->mirror_config, sizeof(pair->mirror_config), request->body);
+        put_info(pair, false, &reply->body);
     }
     return ST_OK;
 }
@@ -146,56 +187,64 @@ enum fs_status __wrap_journal_value(struct journal *journal, const char *step, c
 }
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,misc-unused-parameters) */
 
-static void evacuate(const char *own, bool drains, unsigned first_update)
+/* clang-format off */
+#define STEPS_OF(name, mirror, drains)                                                             \
+    {.kind = DO_FENCE, .id = "fence." name, .account = "APP", .stream = (name), .expect = (name),  \
+     .subject = JS_STREAM_UPDATE name, .body = FENCED(name), .undo_body = world.own,               \
+     .values = {{PLAN_ORIGIN, ORIGIN}}, .value_count = 1},                                         \
+    {.kind = DO_QUIESCE, .id = "quiesce." name, .account = "APP", .stream = (name),                \
+     .expect = (mirror), .is_read = true,                                                          \
+     .values = {{PLAN_ORIGIN, ORIGIN}, {PLAN_CATCH_UP, "true"}}, .value_count = (drains) ? 2 : 1}, \
+    {.kind = DO_FILL, .id = "fill." name, .account = "APP", .stream = (mirror), .expect = (name),  \
+     .body = world.own, .values = {{PLAN_ORIGIN, ORIGIN}}, .value_count = 1},                      \
+    {.kind = DO_PROMOTE, .id = "promote." name, .account = "APP", .stream = (mirror),              \
+     .expect = (mirror), .subject = JS_STREAM_UPDATE mirror, .body = world.own}
+/* clang-format on */
+
+static struct run_report report;
+
+static void begin_world(const char *own, unsigned first_update)
 {
-    static struct run_report report;
-    const struct plan_step steps[] = {
-        {.kind = DO_FENCE,
-         .id = "fence.A",
-         .account = "APP",
-         .stream = "A",
-         .expect = "A",
-         .subject = JS_STREAM_UPDATE "A",
-         .body = FENCED,
-         .undo_body = own,
-         .values = {{PLAN_ORIGIN, ORIGIN}},
-         .value_count = 1},
-        {.kind = DO_QUIESCE,
-         .id = "quiesce.A",
-         .account = "APP",
-         .stream = "A",
-         .expect = "M",
-         .is_read = true,
-         .values = {{PLAN_ORIGIN, ORIGIN}, {PLAN_CATCH_UP, "true"}},
-         .value_count = drains ? 2 : 1},
-        {.kind = DO_FILL,
-         .id = "fill.A",
-         .account = "APP",
-         .stream = "M",
-         .expect = "A",
-         .body = own,
-         .values = {{PLAN_ORIGIN, ORIGIN}},
-         .value_count = 1},
-        {.kind = DO_PROMOTE,
-         .id = "promote.A",
-         .account = "APP",
-         .stream = "M",
-         .expect = "M",
-         .subject = JS_STREAM_UPDATE "M",
-         .body = own},
-    };
-    const struct run_options options = {
-        .steps = steps, .step_count = ARRAY_COUNT(steps), .max_wait_ns = 10 * NS_PER_S};
     memset(&world, 0, sizeof(world));
     world.now_ns = NS_PER_S;
     world.own = own;
     world.first_update = first_update;
-    text_copy(world.mirror, sizeof(world.mirror), "{\"mirror\":{\"name\":\"A\"}}");
+    *a = (struct pair){.origin = "A",
+                       .mirror = "M",
+                       .fenced = FENCED("A"),
+                       .mirror_config = "{\"mirror\":{\"name\":\"A\"}}"};
+    *b = (struct pair){.origin = "B",
+                       .mirror = "N",
+                       .fenced = FENCED("B"),
+                       .mirror_config = "{\"mirror\":{\"name\":\"B\"}}"};
+}
+
+/* Run the steps of the first pairs. With `done`, resume a run whose journal has so many steps as done. */
+static void run_pairs(size_t pairs, bool drains, size_t done)
+{
+    const struct plan_step steps[] = {STEPS_OF("A", "M", drains), STEPS_OF("B", "N", drains)};
+    struct journal_step rows[ARRAY_COUNT(steps)];
+    for (size_t i = 0; i < ARRAY_COUNT(steps); i++) {
+        rows[i] = (struct journal_step){.plan = steps[i],
+                                        .state = i < done ? STEP_DONE : STEP_NOT_STARTED,
+                                        .sent = i < done && !steps[i].is_read ? 1 : 0};
+    }
+    const struct journal_state logged = {.steps = rows, .step_count = pairs * PAIR_STEPS};
+    const struct run_options options = {.steps = steps,
+                                        .step_count = logged.step_count,
+                                        .logged = done > 0 ? &logged : NULL,
+                                        .max_wait_ns = 10 * NS_PER_S};
     run_steps(&options, &report);
+}
+
+static void evacuate(const char *own, bool drains, unsigned first_update)
+{
+    begin_world(own, first_update);
+    run_pairs(1, drains, 0);
     if (report.result != RESULT_DONE) {
         fail_msg("with an update at request %u: %s", first_update, report.text);
     }
-    assert_true(world.is_fenced && mirror_has_subjects());
+    assert_true(a->is_fenced && mirror_has_subjects(a));
 }
 
 static void try_every_moment(const char *own, bool drains)
@@ -205,8 +254,8 @@ static void try_every_moment(const char *own, bool drains)
         evacuate(own, drains, first);
         lifts += world.lifts;
         if (drains) {
-            assert_int_equal(world.mirror_seq, world.origin_seq);
-            assert_int_equal(world.drained_seq, world.origin_seq);
+            assert_int_equal(a->mirror_seq, a->origin_seq);
+            assert_int_equal(world.drained_seq, a->origin_seq);
         }
     } while (first++ < world.requests);
     assert_true(lifts > 0);
@@ -226,11 +275,42 @@ static void a_drained_mirror_gets_the_writes_of_a_lifted_fence(void **state)
     try_every_moment(LITERAL, true);
 }
 
+/* The process had drained A, renewed its lifted fence, and died before the second drain. */
+static void a_resume_drains_the_writes_of_a_lifted_fence(void **state)
+{
+    (void)state;
+    begin_world(WILDCARD, UINT_MAX);
+    a->is_fenced = true;
+    a->mirror_seq = 5;
+    a->origin_seq = 7;
+    a->lag = 20;
+    run_pairs(1, true, 2);
+    assert_int_equal(report.result, RESULT_DONE);
+    assert_int_equal(a->mirror_seq, 7);
+    assert_int_equal(world.drained_seq, 7);
+}
+
+static void a_stalled_drain_stops_only_its_own_stream(void **state)
+{
+    (void)state;
+    begin_world(WILDCARD, UINT_MAX);
+    a->is_stalled = true;
+    run_pairs(2, true, 0);
+    assert_int_equal(report.result, RESULT_STOPPED);
+    assert_non_null(strstr(report.text, "WRITES TO A ARE FAILING. Plan again"));
+    /* By this fence the next plan knows to state the loss (test_plan_evacuate.c). */
+    assert_true(a->is_fenced && is_mirroring(a));
+    assert_true(b->is_fenced && mirror_has_subjects(b) && !is_mirroring(b));
+    assert_int_equal(b->mirror_seq, b->origin_seq);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_lifted_fence_is_renewed_at_once),
         cmocka_unit_test(a_drained_mirror_gets_the_writes_of_a_lifted_fence),
+        cmocka_unit_test(a_resume_drains_the_writes_of_a_lifted_fence),
+        cmocka_unit_test(a_stalled_drain_stops_only_its_own_stream),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
