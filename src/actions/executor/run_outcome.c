@@ -5,6 +5,7 @@
  */
 #include "farshore/core/formats/run_outcome.h"
 #include "actions/reconcile/copy_tally.h"
+#include "actions/steps/evacuation/origin_replicas.h"
 #include "executor.h"
 #include "farshore/core/formats/plan_phase.h"
 #include "farshore/core/util/wide.h"
@@ -35,7 +36,8 @@ static struct copies count_copies(const struct executor *exec)
         const struct step_ctx ctx = {.step = &steps[i], .values = &exec->lanes[lane].values};
         struct copy_tally tally;
         if (steps[i].kind == DO_ERASE) {
-            copies.erased += step_own_value(&ctx, STEP_RECONCILED) != NULL ? 1 : 0;
+            bool is_reconciled = step_own_value(&ctx, STEP_RECONCILED) != NULL;
+            copies.erased += is_reconciled && !origin_is_planned(&ctx, "is_drained") ? 1 : 0;
             continue;
         }
         copies.streams += lane != last_lane ? 1 : 0;

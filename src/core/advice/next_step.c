@@ -205,7 +205,7 @@ static bool fits_returning(const struct step_region *region)
 {
     return region->has_failed_over && region->servers_up < region->servers &&
            (region->verdict == VERDICT_DEGRADED || region->verdict == VERDICT_FLAPPING) &&
-           !region->now->is_reconciled;
+           !region->now->is_reconciled && !region->was_drained;
 }
 
 /* ---- what forbids a failover ---- */

@@ -49,6 +49,7 @@ struct step_region {
     bool has_failed_over;                /* view_has_failed_over() */
     bool is_fenced;                      /* by a run, since it fell silent */
     bool is_gated;                       /* moved_is_gated() */
+    bool was_drained;                    /* moved_was_drained() */
     const char
         *awaited; /* its server that a failover removed, until that is a member again; or NULL */
     bool has_only_empty_logs; /* judge_has_only_empty_logs() */

@@ -701,6 +701,7 @@ static void read_region(const struct model *model, uint32_t index, struct role_p
     view_fence(model, index, &out->fence);
     view_moved(model, index, &out->moved);
     out->is_gated = moved_is_gated(model, index);
+    out->was_drained = moved_was_drained(model, index);
     out->has_only_empty_logs = judge_has_only_empty_logs(model, index);
     out->is_lost = row->is_lost;
     out->is_unseen = row->last_mono_ns == NEVER;

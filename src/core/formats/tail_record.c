@@ -157,7 +157,7 @@ bool tail_record_has_folder(const struct tail_record *record, const char *server
 {
     /* The record has one id for each server, whose other folders have the same replica's messages. */
     bool is_read = record->origin_created_ns > 0 && record->gaps.count == 0 &&
-                   tail_record_has_server(record, server);
+                   (record->is_drained || tail_record_has_server(record, server));
     for (size_t i = 0; i < record->read_count && id != 0; i++) {
         is_read = is_read || record->read[i].id == hash_id(id);
     }
@@ -177,6 +177,7 @@ bool tail_record_parse(struct json_span object, struct tail_record *out)
         {"origin_created", JSON_AS_TIME(struct tail_record, origin_created_ns)},
         {"gates", JSON_AS_BOOL(struct tail_record, has_gates)},
         {"has_earlier", JSON_AS_BOOL(struct tail_record, has_earlier)},
+        {"drained", JSON_AS_BOOL(struct tail_record, is_drained)},
         {"reconciled", JSON_AS_BOOL(struct tail_record, is_reconciled)},
         {"imported", JSON_AS_BOOL(struct tail_record, is_imported)},
         {"left_out", JSON_AS_BOOL(struct tail_record, has_left_out)},
@@ -242,6 +243,9 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
     json_bool(&json, "gates", record->has_gates);
     if (record->has_earlier) {
         json_bool(&json, "has_earlier", true);
+    }
+    if (record->is_drained) {
+        json_bool(&json, "drained", true);
     }
     if (record->is_reconciled) {
         json_bool(&json, "reconciled", true);

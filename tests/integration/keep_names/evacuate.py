@@ -2,7 +2,7 @@
 """`evacuate` leaves a region that still responds, in two regions of three with gates and watchers.
 
 killed        A run from a working region is killed at each kind of step, and a new machine resumes it each time.
-way_home      After a drain, NEXT offers the failback, which needs no reconcile.
+way_home      After a drain, NEXT offers the failback, which needs no reconcile and deletes the watchers' folders.
 planned_again With two dead servers, a run is killed at six steps, and a new machine makes a new plan each time.
 returning     Two dead servers return between a promotion and the delete.
 dying*        The sick region dies after a promotion or a delete, and a failover finishes.
@@ -10,7 +10,9 @@ clients_*     Applications in nats.go, nats.py and nats.js, connected to either 
 
 Usage: evacuate.py FARSHORE STOP_AT
 """
+import glob
 import json
+import os
 import sys
 import time
 
@@ -42,6 +44,9 @@ class Sick(Incident):
 
     def adapt_settings(self, settings):
         return {**settings, "failover": {**settings["failover"], "accept_two_regions": "a test"}}
+
+    def folders(self):
+        return glob.glob(os.path.join(self.dir, "*/set-aside/[su]*/*/ORDERS/*"))
 
     def lose_two(self):
         self.move_meta_leader("west")
@@ -112,8 +117,10 @@ def way_home(*programs):
         site.start_load()
         site.finish("evacuate", waive=WAIVE)
         site.expect_next("failback")
+        check("the watchers have set the drained origin aside", site.folders())
         site.finish("failback", waive=[*WAIVE, "G37:*"], retry_on=("G27",))
         check("a failback needs no reconcile first", site.region_of("ORDERS") == "east")
+        check("the failback deletes their folders", not site.folders(), site.folders())
         site.check_nothing_lost()
 
 

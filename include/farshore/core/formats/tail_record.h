@@ -61,6 +61,7 @@ struct tail_record {
     bool has_gates;            /* the failover counted on gates to set the origin's files aside */
     bool has_earlier;          /* the promoted mirror is known to have had all up to after_seq */
     uint64_t given_up_until;   /* the new queue may lack the given-up jobs up to this one; or 0 */
+    bool is_drained;           /* an evacuation read the fenced origin up to imported_seq */
 
     /* Set by reconcile. */
     bool is_reconciled;    /* a run has copied all that it was given */
@@ -119,8 +120,8 @@ uint64_t tail_record_add_replicas(struct tail_record *record, struct json_span f
 bool tail_record_has_server(const struct tail_record *record, const char *server);
 
 /*
- * True if a reconcile has read all that a set-aside folder of this origin has, so that the folder is no
- * longer the only copy of any message. id and last_seq are those of the head of its export.
+ * True if a reconcile or a drain has read all that a set-aside folder of this origin has, so that the folder
+ * is no longer the only copy of any message. id and last_seq are those of the head of its export.
  */
 bool tail_record_has_folder(const struct tail_record *record, const char *server, uint64_t id,
                             uint64_t last_seq);

@@ -123,6 +123,8 @@ static enum fs_status put_body(const struct step_ctx *ctx, struct strbuf *out, s
         return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
     }
     const char *reconciled = step_value_of(ctx, step->expect, STEP_RECONCILED);
+    /* The origin's region may have died between the drain and the delete. */
+    record.is_drained = record.is_drained && reconciled != NULL;
     if (reconciled != NULL) {
         record.is_reconciled = record.is_imported = true;
         record.imported_seq = json_u64(json_span_text(reconciled), "");

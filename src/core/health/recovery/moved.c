@@ -27,6 +27,7 @@
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_topology.h"
+#include "unrecovered.h"
 
 #define HANDOVER_AGE_MAX_NS (30 * NS_PER_S) /* of a healthy observer's numbers */
 #define START_NS (30 * NS_PER_S)            /* time for all servers of a region to return */
@@ -254,6 +255,20 @@ bool view_has_failed_over(const struct model *model, size_t region_index)
     return model->regions[region_index].successors + model->regions[region_index].displaced > 0;
 }
 
+bool moved_was_drained(const struct model *model, uint32_t region)
+{
+    if (model->regions[region].successors > 0 || model->regions[region].displaced == 0) {
+        return false;
+    }
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (moved_former_region(model, row) == region && !unrecovered_was_drained(model, row)) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* A server deletes its replicas when it learns of its removal, and gets them back only as a member. */
 static bool has_dropped_replicas(const struct model *model, uint32_t region)
 {
@@ -289,7 +304,8 @@ static enum moved_state state_of(const struct model *model, uint32_t region)
         bool is_returning = row->displaced > 0 && row->moved != MOVED_NOTHING && !row->is_retired;
         bool is_clean = reports.servers > 0 && reports.reported == reports.servers &&
                         reports.current == reports.servers && !is_starting;
-        return is_returning && !is_clean ? MOVED_UNREPORTED : MOVED_NOTHING;
+        return is_returning && !is_clean && !moved_was_drained(model, region) ? MOVED_UNREPORTED
+                                                                              : MOVED_NOTHING;
     }
     bool is_leaders_only = row->is_slowed || !model_has_system_account(model);
     uint32_t wanted = is_leaders_only ? row->successors : row->successor_replicas;

@@ -60,6 +60,9 @@ bool moved_has_gates(const struct model *model, size_t region);
 /* Did a failover delete all its old streams, and does each of its servers start through a gate? */
 bool moved_is_gated(const struct model *model, uint32_t region);
 
+/* Did an evacuation drain every stream that has left this region? It then has no return ahead. */
+bool moved_was_drained(const struct model *model, uint32_t region);
+
 /* Is a failover or a reclaim to this region (ROW_NONE: any) running, or did one end a moment ago? */
 bool moved_is_reclaiming(const struct model *model, uint32_t region);
 

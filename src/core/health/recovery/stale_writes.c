@@ -212,6 +212,13 @@ static bool is_recovered(const struct model *model, const struct stream_row *row
             unrecovered_refused(model, row->account, row->stream) == ROW_NONE);
 }
 
+/* A slow server lists a drained origin long after its delete. The record is stored at the run's end. */
+static bool may_have_accepted_writes(const struct model *model, const struct stream_row *row)
+{
+    return !unrecovered_was_drained(model, row) &&
+           (row->harm.is_watched || !moved_is_reclaiming(model, row->region));
+}
+
 static enum harm_state state_of(const struct model *model, const struct stream_row *row,
                                 uint32_t region)
 {
@@ -226,7 +233,9 @@ static enum harm_state state_of(const struct model *model, const struct stream_r
     }
     int64_t sampled_ns = wide_add(harm->stale_at_ns, -wide_count(harm->stale_since_ns));
     bool is_brief = sampled_ns < SAMPLED_INTERVALS * judge_streams_interval(model, region);
-    return is_brief && !is_listed(model, harm, region) ? HARM_UNKNOWN : HARM_NO_WRITE;
+    return is_brief && !is_listed(model, harm, region) && may_have_accepted_writes(model, row)
+               ? HARM_UNKNOWN
+               : HARM_NO_WRITE;
 }
 
 /* Has a failback moved the stream to that region, or a demote one of its mirrors? */
@@ -350,7 +359,7 @@ bool view_harm(const struct model *model, size_t *at, struct harm_view *out)
         bool has_count = harm->state == HARM_WRITES || harm->state == HARM_RECOVERED;
         bool is_missed = harm->region == NULL && !harm->is_away && former != ROW_NONE &&
                          judge_answers(model, former) && !has_copy_in(model, row, former) &&
-                         !coverage_is_own(row->stream);
+                         !coverage_is_own(row->stream) && !unrecovered_was_drained(model, row);
         if (row->account != NULL && (is_known || is_missed)) {
             *out = (struct harm_view){.state = is_known ? harm->state : HARM_NOT_WATCHED,
                                       .account = row->account,

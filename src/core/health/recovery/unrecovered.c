@@ -51,6 +51,12 @@ bool unrecovered_read_record(const struct model *model, const struct stream_row 
     return marker != ROW_NONE && read_record(&model->streams[marker], out);
 }
 
+bool unrecovered_was_drained(const struct model *model, const struct stream_row *stream)
+{
+    struct tail_record record;
+    return unrecovered_read_record(model, stream, &record) && record.is_drained;
+}
+
 uint32_t unrecovered_refused(const struct model *model, const char *account, const char *stream)
 {
     char name[STREAM_NAME_BYTES];

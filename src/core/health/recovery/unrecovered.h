@@ -14,6 +14,9 @@ uint32_t unrecovered_holder(const struct model *model, const struct stream_row *
 bool unrecovered_read_record(const struct model *model, const struct stream_row *stream,
                              struct tail_record *out);
 
+/* True if an evacuation drained the stream's deleted origin. A quorum of that one had applied its fence. */
+bool unrecovered_was_drained(const struct model *model, const struct stream_row *stream);
+
 /* The row of the stream that keeps what this one has refused; ROW_NONE. */
 uint32_t unrecovered_refused(const struct model *model, const char *account, const char *stream);
 

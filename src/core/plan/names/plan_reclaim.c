@@ -765,6 +765,7 @@ const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream
         .origin_created_ns = wide_signed(plan_recorded(stream, "origin_created_ns")),
         .has_gates = stream->naming.tail == PLAN_TAIL_GATE,
         .given_up_until = given_up_until,
+        .is_drained = stream->naming.is_drained,
         .has_earlier = !stream->naming.has_skipped && !stream->is_partial && given_up_until == 0};
     struct strbuf text;
     strbuf_init(&text, plan->alloc);

@@ -175,6 +175,24 @@ static void only_a_source_that_saw_the_end_closes_an_open_tail(void **state)
     strbuf_destroy(&text);
 }
 
+static void a_drain_covers_the_folders_that_end_where_it_did(void **state)
+{
+    struct tail_record record = {.after_seq = 10,
+                                 .origin_created_ns = INT64_C(1790000000123000000),
+                                 .has_earlier = true,
+                                 .is_imported = true,
+                                 .imported_seq = 15};
+    (void)state;
+    record = stored(&record);
+    assert_false(tail_record_has_folder(&record, "a", 2, 15));
+    record.is_drained = true;
+    record = stored(&record);
+    assert_true(tail_record_has_folder(&record, "a", 2, 15));
+    assert_false(tail_record_has_folder(&record, "a", 2, 16));
+    record.has_earlier = false;
+    assert_false(tail_record_has_folder(&record, "a", 2, 15));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -183,6 +201,7 @@ int main(void)
         cmocka_unit_test(missing_are_the_known_sequences_that_nothing_covered),
         cmocka_unit_test(a_gap_is_missing_until_another_source_has_it),
         cmocka_unit_test(only_a_source_that_saw_the_end_closes_an_open_tail),
+        cmocka_unit_test(a_drain_covers_the_folders_that_end_where_it_did),
         cmocka_unit_test(too_many_gaps_become_unknown_and_none_is_dropped),
         cmocka_unit_test(replicas_of_different_runs_add_up_once_each),
         cmocka_unit_test(only_a_record_that_is_not_whole_outlives_the_failback),

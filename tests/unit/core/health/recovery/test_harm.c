@@ -233,6 +233,47 @@ static void a_demote_ends_the_report_but_not_the_alarm(void **state)
 #define READ_TO(seq) ",\\\"gates\\\":true,\\\"imported_seq\\\":" #seq
 #define ALL_REPLICAS ",\\\"imported\\\":true"
 
+/* A slow server lists the deleted origin once more, and then falls silent. */
+static void evacuate_slow_server(const char *record)
+{
+    static const char *const steps[] = {"erase.ORDERS", NULL};
+    streams[ORIGIN].last_ts_ns = world.at_ns;
+    streams[ORIGIN].subjects = "_FENCED.ORDERS.>";
+    post_run("evacuate", ACT_RUNNING, steps);
+    promote_mirror(2);
+    struct replicas deleted = streams[ORIGIN];
+    streams[ORIGIN].name = NULL;
+    reclaim_name(2);
+    deleted.servers = 1U << 2;
+    deleted.leader = -1;
+    streams[ORIGIN] = deleted;
+    pass(1);
+    world.is_alive[2] = false;
+    pass(10);
+    assert_int_equal(alarms_of_writes(), 0);
+    streams[MIRROR].more = record;
+    post_run("evacuate", ACT_DONE, steps);
+    pass(40);
+}
+
+static void a_drained_origin_has_no_return_and_no_writes(void **state)
+{
+    (void)state;
+    evacuate_slow_server(RECORDED(READ_TO(107) ALL_REPLICAS ",\\\"drained\\\":true"));
+    assert_int_equal(harm().state, HARM_NO_WRITE);
+    assert_false(world_has_change(&world, "seen too briefly"));
+    assert_int_equal(moved_of(0).state, MOVED_NOTHING);
+    assert_null(strstr(step().text, "return"));
+}
+
+static void without_a_drain_the_same_stale_copy_is_unknown(void **state)
+{
+    (void)state;
+    evacuate_slow_server(RECORDED(READ_TO(107) ALL_REPLICAS));
+    assert_int_equal(alarms().worst, ALARM_UNSURE);
+    assert_non_null(strstr(step().text, "finish the return"));
+}
+
 static void only_a_whole_reconcile_ends_the_alarm(void **state)
 {
     static const char *const partial[] = {
@@ -447,6 +488,8 @@ int main(void)
         TEST(a_gate_raises_nothing_and_a_missed_return_is_unknown),
         TEST(a_failback_ends_the_report_but_not_the_alarm),
         TEST(a_demote_ends_the_report_but_not_the_alarm),
+        TEST(a_drained_origin_has_no_return_and_no_writes),
+        TEST(without_a_drain_the_same_stale_copy_is_unknown),
         TEST(only_a_whole_reconcile_ends_the_alarm),
         TEST(folders_that_a_failback_left_unread_are_noted),
         TEST(a_reconcile_does_not_undo_two_writers),
