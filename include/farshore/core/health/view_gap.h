@@ -19,6 +19,7 @@ struct gap_view {
     int64_t median_ns, worst_ns; /* of the gaps that are over */
     const char *worst;           /* the stream of worst_ns; NULL none is over */
     bool is_swap;                /* of a failover: the outage before it is not counted */
+    bool pauses_twice;           /* an evacuation: for the drain, and for the renaming */
 };
 
 /* False if the run has not paused any writes. */

@@ -90,7 +90,9 @@ bool view_gap(const struct model *model, enum run_place place, struct gap_view *
     struct closed_gap *closed_gap = NULL;
     uint32_t capacity = 0;
     bool has_memory = true;
-    *out = (struct gap_view){.is_swap = row != NULL && (row->traits & RUN_RECLAIMS_NAMES) != 0};
+    bool reclaims = row != NULL && (row->traits & RUN_RECLAIMS_NAMES) != 0;
+    bool evacuates = reclaims && strcmp(row->verb, name_of(&names_plan_verb, VERB_EVACUATE)) == 0;
+    *out = (struct gap_view){.is_swap = reclaims && !evacuates, .pauses_twice = evacuates};
     if (row != NULL && row->raw_totals != NULL) {
         return read_reported(model, &row->totals, out);
     }
@@ -160,7 +162,7 @@ void gap_print(char out[GAP_TEXT_BYTES], const struct gap_view *gap)
         if (gap->over > 1) {
             line_add(out, GAP_TEXT_BYTES, ", the median of ");
             line_count(out, GAP_TEXT_BYTES, gap->over);
-            line_add(out, GAP_TEXT_BYTES, " streams; ");
+            line_add(out, GAP_TEXT_BYTES, gap->pauses_twice ? " pauses; " : " streams; ");
             (void)duration_print_rtt(time, gap->worst_ns);
             line_add(out, GAP_TEXT_BYTES, time);
             line_add(out, GAP_TEXT_BYTES, " at most");

@@ -20,6 +20,9 @@ static const char *const living[] = {"fence.A", "fence.B",   "drain.A", "promote
 static const char *const reclaiming[] = {"fence.A",        "promote.A",      "delete.A",
                                          "fence.A_MIRROR", "drain.A_MIRROR", "promote.A_MIRROR",
                                          "mirror.A_MIRROR"};
+static const char *const evacuating[] = {"fence.A",        "drain-origin.A", "promote.A",
+                                         "fence.A_MIRROR", "drain.A_MIRROR", "promote.A_MIRROR",
+                                         "mirror.A_MIRROR"};
 static const char *const *ids;
 
 static int end(void **state)
@@ -52,7 +55,9 @@ static void begin_run(const char *verb)
                                     .state = ACT_RUNNING,
                                     .is_here = true,
                                     .steps = 7}};
-    ids = strcmp(verb, "failover") == 0 ? reclaiming : living;
+    ids = strcmp(verb, "failover") == 0   ? reclaiming
+          : strcmp(verb, "evacuate") == 0 ? evacuating
+                                          : living;
     world_begin(&world, 7);
     world_seconds(&world, 3);
     world_post(&world, &event);
@@ -151,6 +156,16 @@ static void a_failover_has_one_only_where_it_reclaims_a_name(void **state)
     assert_int_equal(view_step_gap(world.model, RUN_HERE, 5, &is_open), 130 * NS_PER_MS);
 }
 
+static void an_evacuation_pauses_one_stream_twice(void **state)
+{
+    (void)state;
+    begin_run("evacuate");
+    for (int64_t i = 0; i < 6; i++) {
+        make(i, i < 3 ? 100 : 20);
+    }
+    says("writes paused for 180ms, the median of 2 pauses; 300ms at most (A)");
+}
+
 static void a_colleagues_run_is_done_before_its_last_steps_are_known(void **state)
 {
     struct event run = {.type = EVT_RUN,
@@ -214,6 +229,7 @@ int main(void)
         cmocka_unit_test_teardown(a_refused_fence_has_taken_nothing, end),
         cmocka_unit_test_teardown(what_was_not_timed_is_not_told, end),
         cmocka_unit_test_teardown(a_failover_has_one_only_where_it_reclaims_a_name, end),
+        cmocka_unit_test_teardown(an_evacuation_pauses_one_stream_twice, end),
         cmocka_unit_test_teardown(a_colleagues_run_is_done_before_its_last_steps_are_known, end),
         cmocka_unit_test_teardown(unknown_verbs_and_steps_pause_nothing, end),
         cmocka_unit_test_teardown(a_loaded_snapshot_has_the_same_gap, end),
