@@ -48,16 +48,20 @@ const char *decode_raft_members(const struct jsz_stream *stream, const char *ser
     bool is_leader = jsz_is_leader(stream, server);
     struct json_reader in = json_reader(stream->replicas);
     size_t others = 0;
-    if (!is_leader && stream->leader[0] != '\0') {
+    if (decode_raft_lost_leader(stream, server) != NULL) {
         return NULL;
     }
+    /* A follower names its leader too, because a slow leader's own report may take minutes. */
+    const char *leader = is_leader ? server : stream->leader;
     out[0] = '\0';
-    bool fits = add_member(out, is_leader ? "leader" : "unknown", server);
+    bool fits = leader[0] == '\0' || add_member(out, "leader", leader);
+    fits = fits && (is_leader || add_member(out, "unknown", server));
     for (bool is_array = json_enter_array(&in); fits && is_array && json_has_element(&in);) {
         struct jsz_peer peer;
         char lag[STATE_BYTES];
         if (jsz_read_peer(&in, &peer) && strcmp(peer.name, server) != 0) {
-            fits = add_member(out, is_leader ? state_of(&peer, lag) : "unknown", peer.name);
+            fits = strcmp(peer.name, leader) == 0 ||
+                   add_member(out, is_leader ? state_of(&peer, lag) : "unknown", peer.name);
             others++;
         }
     }

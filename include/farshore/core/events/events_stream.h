@@ -29,8 +29,8 @@ struct evt_stream {
     const char *account_key; /* NULL: the same as the name, or not recorded */
     const char *peers;       /* stretch cluster, from the leader: its servers, joined by blanks */
     /*
-     * The Raft group, from its leader, or from any replica while there is none: STATE:SERVER, joined by
-     * blanks. STATE is leader, current, silent, offline, unknown, or a lag. NULL with one replica.
+     * The Raft group: STATE:SERVER, joined by blanks, with the leader first. STATE is leader or unknown,
+     * and from the leader also current, silent, offline, or a lag. NULL with one replica.
      */
     const char *raft;
     const char *lost_leader; /* still named by a replica that has stopped; else NULL */

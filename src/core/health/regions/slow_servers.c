@@ -101,7 +101,7 @@ bool server_is_slow(const struct model *model, const struct server_row *row)
     return false;
 }
 
-/* row->raft stays the leader's last report until a replica reports that it has no leader. */
+/* row->raft begins with the leader. It is a follower's report while the leader's own is overdue. */
 bool server_last_led(const struct server_row *server, const struct stream_row *row)
 {
     static const char prefix[] = "leader:";

@@ -25,11 +25,12 @@ static void a_leader_reports_the_state_of_each_follower(void **state)
                         "leader:n1 current:n2 100:n3 silent:n4 silent:n5 offline:?");
 }
 
-static void a_follower_reports_names_only_while_there_is_no_leader(void **state)
+static void a_follower_reports_the_names_and_its_leader(void **state)
 {
     const char *replicas = "[{\"name\":\"n1\"},{\"name\":\"n2\",\"active\":1,\"current\":true}]";
     (void)state;
-    assert_null(members("n2", replicas));
+    assert_string_equal(members("n2", replicas), "leader:n2 unknown:n1");
+    assert_null(members("n2", "[{\"name\":\"n2\",\"active\":60000000000}]")); /* it is stuck */
     assert_string_equal(members("", replicas), "unknown:n1 unknown:n2");
 }
 
@@ -43,7 +44,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_leader_reports_the_state_of_each_follower),
-        cmocka_unit_test(a_follower_reports_names_only_while_there_is_no_leader),
+        cmocka_unit_test(a_follower_reports_the_names_and_its_leader),
         cmocka_unit_test(one_replica_is_no_group),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
