@@ -48,7 +48,15 @@ static bool is_closed(struct json_span config)
     return json_u64(config, "max_expires") == json_u64(json_span_text(CLOSED_EXPIRES), "");
 }
 
-/* context counts the consumers that may have a waiting request. The next list shows the result. */
+/* Does this info show the consumer closed, without a request, and at the ack floor that was listed? */
+static bool is_settled(struct json_span info, struct json_span listed)
+{
+    return is_closed(json_get(info, "config")) && json_u64(info, "num_waiting") == 0 &&
+           json_u64(info, "ack_floor.stream_seq") == json_u64(listed, "ack_floor.stream_seq");
+}
+
+/* context counts the consumers that may have a waiting request. The update's reply is the proof,
+ * because a pod that keeps declaring its consumer would open it again before each further list. */
 static enum fs_status close_consumer(struct step_ctx *ctx, struct json_span row, void *context,
                                      struct err *err)
 {
@@ -57,11 +65,11 @@ static enum fs_status close_consumer(struct step_ctx *ctx, struct json_span row,
     bool is_silent = !json_has(row, "created");
     bool is_pulled =
         !is_silent && is_recreated(config, name) && !json_has(config, "deliver_subject");
-    if (is_silent ? origin_is_planned(ctx, "is_drained")
-                  : is_pulled && (!is_closed(config) || json_u64(row, "num_waiting") > 0)) {
-        atomic_fetch_add((atomic_size_t *)context, 1);
-    }
+    atomic_size_t *busy = context;
     if (!is_pulled || is_closed(config)) {
+        bool is_busy =
+            is_silent ? origin_is_planned(ctx, "is_drained") : is_pulled && !is_settled(row, row);
+        *busy += is_busy ? 1 : 0;
         return ST_OK;
     }
     struct api_reply reply = {0};
@@ -78,6 +86,7 @@ static enum fs_status close_consumer(struct step_ctx *ctx, struct json_span row,
         const char *subject = JS_SUBJECT(consumer_create_prefix(config), ctx->step->stream, name);
         status = step_change(ctx, subject, body.text, &reply, err);
     }
+    *busy += is_settled(json_span_buf(&reply.body), row) ? 0 : 1;
     api_reply_end(&reply);
     strbuf_destroy(&body);
     return status;

@@ -1,0 +1,125 @@
+/*
+ * test_step_end_pulls.c - the step waits for pull requests, and for nothing else.
+ *
+ * The linker gives us the servers and the clock (CMakeLists.txt).
+ */
+#include "support/cmocka_all.h"
+
+#include <time.h>
+
+#include "actions/steps/step.h"
+#include "farshore/actions/run.h"
+
+static struct servers {
+    int64_t now_ns, expiry_ns; /* a pull request waits until expiry_ns */
+    bool is_closed;
+    bool has_pod; /* which declares the consumer again after each update */
+} servers;
+
+static void put_consumer(struct strbuf *out)
+{
+    strbuf_printf(out,
+                  "{\"name\":\"C\",\"created\":\"2026-01-01T00:00:00Z\",\"num_waiting\":%d,"
+                  "\"config\":{\"durable_name\":\"C\"%s}}",
+                  servers.now_ns < servers.expiry_ns ? 1 : 0,
+                  servers.is_closed ? ",\"max_expires\":1000000" : "");
+}
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
+int64_t __wrap_clock_mono_ns(void);
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left);
+enum fs_status __wrap_api_list_consumers(struct api *api, const char *region, const char *stream,
+                                         struct strbuf *out, bool *is_named, struct err *err);
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err);
+enum fs_status __wrap_journal_value(struct journal *journal, const char *step, const char *name,
+                                    const char *json, struct err *err);
+
+int64_t __wrap_clock_mono_ns(void)
+{
+    return servers.now_ns;
+}
+
+int __wrap_nanosleep(const struct timespec *time, struct timespec *left)
+{
+    (void)left;
+    servers.now_ns += time->tv_sec * NS_PER_S + time->tv_nsec;
+    return 0;
+}
+
+enum fs_status __wrap_api_list_consumers(struct api *api, const char *region, const char *stream,
+                                         struct strbuf *out, bool *is_named, struct err *err)
+{
+    (void)api, (void)region, (void)stream, (void)err;
+    *is_named = false;
+    strbuf_put_char(out, '[');
+    put_consumer(out);
+    strbuf_put_char(out, ']');
+    return ST_OK;
+}
+
+enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
+                                 const struct api_request *request, struct api_reply *reply,
+                                 struct err *err)
+{
+    (void)api, (void)right, (void)request, (void)err;
+    strbuf_init(&reply->body, alloc_heap());
+    reply->outcome = OUTCOME_OK;
+    servers.is_closed = true;
+    put_consumer(&reply->body);
+    servers.is_closed = !servers.has_pod;
+    return ST_OK;
+}
+
+enum fs_status __wrap_journal_value(struct journal *journal, const char *step, const char *name,
+                                    const char *json, struct err *err)
+{
+    (void)journal, (void)step, (void)name, (void)json, (void)err;
+    return ST_OK;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
+
+/* Returns the seconds that the step takes. */
+static int64_t await_pulls(int64_t expiry_s, bool has_pod)
+{
+    static const struct plan_step step = {
+        .kind = DO_END_PULLS,
+        .id = "await-pulls.A",
+        .account = "APP",
+        .stream = "A",
+        .values = {{PLAN_ORIGIN, "{\"is_drained\":true}"}, {PLAN_AWAITS_PULLS, "true"}},
+        .value_count = 2};
+    static const struct run_options options = {.steps = &step};
+    struct step_value *values = NULL;
+    struct step_ctx ctx = {.step = &step, .options = &options, .values = &values};
+    struct api_reply reply = {0};
+    servers = (struct servers){NS_PER_S, (1 + expiry_s) * NS_PER_S, .has_pod = has_pod};
+    assert_int_equal(step_ops_end_pulls.execute(&ctx, &reply, NULL), ST_OK);
+    assert_string_equal(reply.text, "no pull request is waiting");
+    api_reply_end(&reply);
+    step_values_free(&values);
+    return servers.now_ns / NS_PER_S - 1;
+}
+
+static void a_waiting_request_expires_first(void **state)
+{
+    (void)state;
+    assert_int_equal(await_pulls(20, false), 20);
+    assert_int_equal(await_pulls(20, true), 20);
+}
+
+static void a_pod_that_only_declares_the_consumer_delays_nothing(void **state)
+{
+    (void)state;
+    assert_int_equal(await_pulls(0, true), 0);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_waiting_request_expires_first),
+        cmocka_unit_test(a_pod_that_only_declares_the_consumer_delays_nothing),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
