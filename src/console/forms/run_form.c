@@ -232,11 +232,14 @@ static void set_title(const struct run_view *run, uint32_t present, struct ui_fo
     char from[NAME_FIT_BYTES], to[NAME_FIT_BYTES];
     struct strbuf title;
     strbuf_init(&title, alloc_heap());
-    STRBUF_PUT(&title, verb, " ",
-               name_fit(regions[0], &both, chars - least(chars / 2, strlen(regions[1])), "…", from),
-               " -> ",
-               name_fit(regions[1], &both, chars - least(chars / 2, strlen(regions[0])), "…", to),
-               "  ", state, at);
+    strbuf_put(&title, verb);
+    if (run_has_route(run->verb)) {
+        int from_chars = chars - least(chars / 2, strlen(regions[1]));
+        int to_chars = chars - least(chars / 2, strlen(regions[0]));
+        STRBUF_PUT(&title, " ", name_fit(regions[0], &both, from_chars, "…", from), " -> ",
+                   name_fit(regions[1], &both, to_chars, "…", to));
+    }
+    STRBUF_PUT(&title, "  ", state, at);
     text_copy(out->title, sizeof(out->title), title.text);
     strbuf_destroy(&title);
 }

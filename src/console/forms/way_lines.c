@@ -100,7 +100,7 @@ static bool is_way_out(enum plan_verb shown)
             return true;
         }
     }
-    return shown == VERB_SWITCHOVER; /* no way, but the verb that people try first */
+    return false;
 }
 
 /* A dead region leaves no choice, and neither does a failover that has moved some of its streams. */

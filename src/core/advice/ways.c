@@ -9,7 +9,6 @@
 #include "advice_text.h"
 #include "core/health/judge.h"
 #include "core/health/origin_quorum.h"
-#include "core/health/regions/slow_servers.h"
 #include "core/health/stream_quorum.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
@@ -20,8 +19,8 @@
 #define NEEDS_SUPER_CLUSTER "this verb needs a super-cluster and the system account"
 
 static const char *const way_words[] = {
-    [WAY_WAIT] = "wait",         [WAY_RELIEVE] = "relieve",   [WAY_FLIP] = "flip",
-    [WAY_EVACUATE] = "evacuate", [WAY_FAILOVER] = "failover",
+    [WAY_WAIT] = "wait",         [WAY_RELIEVE] = "relieve",       [WAY_FLIP] = "flip",
+    [WAY_EVACUATE] = "evacuate", [WAY_SWITCHOVER] = "switchover", [WAY_FAILOVER] = "failover",
 };
 const struct name_table names_way = {way_words, ARRAY_COUNT(way_words)};
 
@@ -77,17 +76,6 @@ static const struct step_region *find_region(const struct situation *now, const 
 
 /* ---- each way ---- */
 
-static bool leads_movable_stream(const struct model *model, uint32_t server)
-{
-    for (uint32_t i = 0; i < model->stream_count; i++) {
-        if (server_last_led(&model->servers[server], &model->streams[i]) &&
-            view_relief(model, i, model->servers[server].name) == RELIEF_POSSIBLE) {
-            return true;
-        }
-    }
-    return false;
-}
-
 static void judge_relief(const struct trouble *trouble, char why[ADVICE_BYTES])
 {
     const struct model *model = trouble->now->model;
@@ -98,7 +86,7 @@ static void judge_relief(const struct trouble *trouble, char why[ADVICE_BYTES])
     } else if (trouble->problem->kind == &problem_endpoint ||
                trouble->problem->moving_helps == TRI_NO) {
         NO_HELP(why, "the slow server is not the cause");
-    } else if (!leads_movable_stream(model, trouble->slow_server)) {
+    } else if (!view_relief_helps(model, trouble->slow_server)) {
         NO_HELP(why, model->servers[trouble->slow_server].name,
                 " leads no stream that another server can take over");
     }
@@ -134,7 +122,7 @@ static bool does_moving_help(const struct trouble *trouble)
             ways_have_mirror_of_refusing(trouble->now->model));
 }
 
-/* What an evacuation and a failover both need. */
+/* What each way needs that moves the streams. */
 static void judge_move(const struct trouble *trouble, char why[ADVICE_BYTES])
 {
     const struct step_region *region = trouble->region;
@@ -166,6 +154,18 @@ static void judge_evacuation(const struct trouble *trouble, char why[ADVICE_BYTE
     }
 }
 
+static void judge_switchover(const struct trouble *trouble, char why[ADVICE_BYTES])
+{
+    const struct step_region *region = trouble->region;
+    if (trouble->slow_server != ROW_NONE) {
+        NO_HELP(why, "it would wait for the slow server");
+    } else if (!step_region_is_up(region) || 2 * region->servers_up <= region->servers) {
+        NO_HELP(why, "it needs working streams in ", region->name);
+    } else {
+        judge_move(trouble, why);
+    }
+}
+
 static void judge_failover(const struct trouble *trouble, char why[ADVICE_BYTES])
 {
     enum verdict verdict = trouble->region->verdict;
@@ -180,9 +180,8 @@ static void judge_failover(const struct trouble *trouble, char why[ADVICE_BYTES]
 void ways_read(const struct problem_list *list, struct situation *now)
 {
     static void (*const judges[WAYS])(const struct trouble *trouble, char why[ADVICE_BYTES]) = {
-        [WAY_RELIEVE] = judge_relief,
-        [WAY_FLIP] = judge_flip,
-        [WAY_EVACUATE] = judge_evacuation,
+        [WAY_RELIEVE] = judge_relief,      [WAY_FLIP] = judge_flip,
+        [WAY_EVACUATE] = judge_evacuation, [WAY_SWITCHOVER] = judge_switchover,
         [WAY_FAILOVER] = judge_failover,
     };
     struct ways_view *out = &now->ways;

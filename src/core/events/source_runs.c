@@ -141,6 +141,9 @@ static void print_run_name(const struct run_row *row, char out[CHANGE_TEXT_BYTES
                       text_equal(row->verb, name_of(&names_plan_verb, VERB_OFFLINE));
     run_switch_route(row->verb, &from, &to);
     line_set(out, CHANGE_TEXT_BYTES, or_else(row->verb, "a run"));
+    if (!run_has_route(row->verb)) {
+        return;
+    }
     if (from != NULL) {
         LINE_ADD(out, CHANGE_TEXT_BYTES, " ", from);
     }

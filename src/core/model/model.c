@@ -214,6 +214,11 @@ struct run_row *run_at(const struct model *model, bool is_here)
     return NULL;
 }
 
+bool run_has_route(const char *verb)
+{
+    return !text_equal(verb, name_of(&names_plan_verb, VERB_RELIEVE));
+}
+
 void run_switch_route(const char *verb, const char **from, const char **to)
 {
     if ((run_traits_of(verb) & RUN_RETURNS_HOME) != 0) {

@@ -41,7 +41,7 @@ static const struct {
     [VERB_FAILBACK] = {"stream", "failed back", PHASE_OTHER},
     [VERB_NUDGE] = {"mirror", "reconnected", PHASE_NUDGE},
     [VERB_LEADER] = {NULL, "the meta leader has moved", PHASE_OTHER},
-    [VERB_RELIEVE] = {NULL, "the leaders have moved", PHASE_OTHER},
+    [VERB_RELIEVE] = {NULL, "the leaders have moved off ", PHASE_OTHER},
     [VERB_FLIP] = {NULL, "", PHASE_OTHER}, /* as for any plan that changes only DNS */
     [VERB_RECLAIM] = {"stream name", "reclaimed", PHASE_OTHER},
     [VERB_FREEZE] = {"controller", "frozen", PHASE_FREEZE},
@@ -185,7 +185,7 @@ static void add_results(const struct plan *plan, struct outcome_counts *counts, 
         add_partial_reconcile(plan, counts, out);
     }
     if (noun == NULL) {
-        ADD(results[plan->verb].result);
+        ADD(results[plan->verb].result, plan->relief.server);
         ADD(plan->relief.stays != NULL ? ", except " : "", plan->relief.stays);
         return;
     }

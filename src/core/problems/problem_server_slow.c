@@ -3,6 +3,7 @@
  */
 #include "causes.h"
 #include "core/health/regions/slow_servers.h"
+#include "farshore/core/views/view_relief.h"
 
 static void find(const struct model *model, struct problem_search *search)
 {
@@ -22,10 +23,16 @@ static void find(const struct model *model, struct problem_search *search)
         PROBLEM_PRINT(problem->cause, "The other servers of %s reply in time", problem->region);
         PROBLEM_PRINT(problem->hurts, "Its replicas lag");
         cause_print_hurt(problem, slowed, "has slow writes", "have slow writes");
-        PROBLEM_PRINT(
-            problem->remedy,
-            "Check the disk and CPU of %s, and keep leaders off it with `farshore plan relieve %s`",
-            row->name, row->name);
+        if (view_relief_helps(model, i)) {
+            PROBLEM_PRINT(problem->remedy,
+                          "Check the disk and CPU of %s, and move its leaders with `farshore plan "
+                          "relieve %s`",
+                          row->name, row->name);
+        } else {
+            PROBLEM_PRINT(problem->remedy,
+                          "Check the disk and CPU of %s, which has no stream leader to move",
+                          row->name);
+        }
     }
 }
 

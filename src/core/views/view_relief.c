@@ -5,6 +5,7 @@
  */
 #include "farshore/core/views/view_relief.h"
 
+#include "core/health/regions/slow_servers.h"
 #include "core/model/model_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/views/view_raft.h"
@@ -37,4 +38,15 @@ enum relief view_relief(const struct model *model, size_t index, const char *ser
         return RELIEF_NO_REPLICA;
     }
     return group.state == RAFT_NO_QUORUM ? RELIEF_NO_QUORUM : RELIEF_POSSIBLE;
+}
+
+bool view_relief_helps(const struct model *model, uint32_t server)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        if (server_last_led(&model->servers[server], &model->streams[i]) &&
+            view_relief(model, i, model->servers[server].name) == RELIEF_POSSIBLE) {
+            return true;
+        }
+    }
+    return false;
 }

@@ -56,9 +56,11 @@ bool view_run(const struct model *model, enum run_place place, struct run_view *
     out->run = row->run;
     out->verb = row->verb;
     out->traits = row->traits;
-    out->from = row->from;
-    out->to = row->to;
-    run_switch_route(row->verb, &out->from, &out->to);
+    if (run_has_route(row->verb)) {
+        out->from = row->from;
+        out->to = row->to;
+        run_switch_route(row->verb, &out->from, &out->to);
+    }
     out->operator_name = row->operator_name;
     out->host = row->host;
     out->state = row->state;

@@ -88,8 +88,10 @@ static void take_run(struct review *review, const struct model *model, const str
     const char *from = event->from;
     const char *to = event->to;
     run_switch_route(event->verb, &from, &to);
-    replace_text(&row->from, from);
-    replace_text(&row->to, to);
+    if (run_has_route(event->verb)) {
+        replace_text(&row->from, from);
+        replace_text(&row->to, to);
+    }
     replace_text(&row->operator_name, event->operator_name);
     replace_text(&row->host, event->host);
     replace_text(&row->reason, event->reason);

@@ -17,6 +17,7 @@ enum way {
     WAY_RELIEVE,
     WAY_FLIP,
     WAY_EVACUATE,
+    WAY_SWITCHOVER,
     WAY_FAILOVER,
     WAYS
 };

@@ -21,4 +21,7 @@ enum relief {
 /* index is that of view_stream(). */
 enum relief view_relief(const struct model *model, size_t index, const char *server);
 
+/* Does the server lead a stream that another server can take over? server is its row. */
+bool view_relief_helps(const struct model *model, uint32_t server);
+
 #endif

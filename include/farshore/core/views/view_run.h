@@ -72,6 +72,9 @@ static inline bool run_is_planned(unsigned traits)
  * whose `from` is the region that the streams return to. A second call undoes the first. */
 void run_switch_route(const char *verb, const char **from, const char **to);
 
+/* False for a run about one server. Its plan has the default regions, but nothing moves between them. */
+bool run_has_route(const char *verb);
+
 /* False if no such run is known. */
 bool view_run(const struct model *model, enum run_place place, struct run_view *out);
 

@@ -275,6 +275,18 @@ static void a_failover_that_is_done_says_what_is_left_to_do(void **state)
     shoot_all("done", false);
 }
 
+static void a_run_about_one_server_names_no_regions(void **state)
+{
+    static struct ui_form form;
+    (void)state;
+    verb = "relieve";
+    run_until(STEPS, ACT_STEP_DONE, NULL);
+    tell_run(ACT_DONE, "the leaders have moved off rg1-n1");
+    verb = "failover";
+    assert_true(run_form(world.model, RUN_HERE, false, &form));
+    assert_string_equal(form.title, "RELIEVE  DONE");
+}
+
 static void expect_progress(const char *text)
 {
     static struct ui_form form;
@@ -524,6 +536,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(what_the_choices_mean_stands_in_the_form, begin, end),
         cmocka_unit_test_setup_teardown(its_report_is_plain_text, begin, end),
         cmocka_unit_test_setup_teardown(between_two_steps_the_next_one_is_in_view, begin, end),
+        cmocka_unit_test_setup_teardown(a_run_about_one_server_names_no_regions, begin, end),
         cmocka_unit_test_setup_teardown(a_failover_that_is_done_says_what_is_left_to_do, begin,
                                         end),
         cmocka_unit_test_setup_teardown(the_time_beside_the_bar_says_what_it_measures, begin, end),

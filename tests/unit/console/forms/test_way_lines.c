@@ -78,6 +78,7 @@ static void a_way_that_cannot_help_says_why(void **state)
     assert_non_null(strstr(lines, "Or :evacuate: you lose no messages: each stream rejects writes "
                                   "until its mirror has them all; takes roughly "));
     assert_non_null(strstr(lines, "No help flip: the streams would stay in rg1\n"));
+    assert_non_null(strstr(lines, "No help switchover: it would wait for the slow server\n"));
     assert_non_null(strstr(lines, "No help failover: rg1 is "));
 }
 

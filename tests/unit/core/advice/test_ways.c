@@ -67,6 +67,7 @@ static void a_slow_follower_only_needs_a_repair(void **state)
     pass_slowly(4);
     assert_string_equal(command(), "");
     assert_non_null(strstr(step().text, "Check the disk and CPU of rg1-n1"));
+    assert_null(strstr(step().text, "relieve"));
 }
 
 static void a_leader_without_a_successor_is_not_relieved(void **state)

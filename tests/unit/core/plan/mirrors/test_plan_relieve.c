@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/plan/plan_outcome.h"
 #include "farshore/core/plan/plan_permissions.h"
 #include "support/core/plan_world.h"
 
@@ -65,6 +66,10 @@ static void the_plan_names_what_cannot_move(void **state)
     struct plan *plan = make("rg1-n2", &plan_world_told);
     assert_string_equal(plan->relief.stays, "AUDIT (one replica); PAIR (no quorum)");
     assert_int_equal(plan->step_count, 4);
+    char outcome[RUN_OUTCOME_BYTES];
+    (void)plan_outcome_print(plan, outcome);
+    assert_string_equal(
+        outcome, "the leaders have moved off rg1-n2, except AUDIT (one replica); PAIR (no quorum)");
     plan_destroy(plan);
 }
 
