@@ -698,7 +698,7 @@ static bool is_quorum_loss_logged(const struct model *model, const char *stream)
     for (size_t i = 0; i < model->log_count; i++) {
         const struct change_row *line = change_at(model, i);
         const char *text = text_about(line, stream);
-        if (wide_minus(model->at_ns, line->at_ns) > QUORUM_REPEAT_NS ||
+        if (line->at_ns < wide_add(model->at_ns, -QUORUM_REPEAT_NS) ||
             strncmp(text, ELECTED_LEADER, strlen(ELECTED_LEADER)) == 0) {
             return false;
         }
