@@ -2,7 +2,7 @@
  * estimate_rates.c - what a step costs: the built-in rates, and those measured by earlier runs.
  *
  * Rules:  a measured rate replaces the built-in one, and already includes the round trips.
- * Source: docs/reference/benchmarks.md. tests/bench/plan_estimate.py prints the time of each kind of step.
+ * Source: tests/bench/plan_estimate.py, which prints the time of each kind of step.
  * See:    tests/unit/core/plan/test_estimate.c
  */
 #include "estimate_rates.h"

@@ -10,7 +10,7 @@
  * The origins' sequences say how many messages were such deliveries. The rest is mostly Raft and
  * system traffic.
  *
- * See: docs/tasks/monitoring.md; docs/reference/benchmarks.md "Data transfer"
+ * See: docs/tasks/monitoring.md; tests/bench/transfer_accuracy.py
  */
 #include "transfer_overhead.h"
 

@@ -4,7 +4,7 @@
 Usage: clients.py FARSHORE [SECONDS]
 
 Each library runs twice: connected to the region that dies, and to the standby. SECONDS is how long the outage lasts before
-the failover begins. The test prints the times that docs/reference/benchmarks.md states.
+the failover begins. The test prints each library's times.
 """
 import itertools
 import os

@@ -4,7 +4,7 @@
 Usage: frameworks.py FARSHORE STOP_AT [FOLDER]
 
 Each framework runs as a pod that stays up and as one that keeps restarting. Each pod declares a stream of its own, to which the test
-publishes numbers. The test prints the table of docs/reference/benchmarks.md, and copies all logs into FOLDER.
+publishes numbers. The test prints a table of the pods' times, and copies all logs into FOLDER.
 
 A driver in framework_pods takes its settings as one JSON argument. It restarts its application when it reads a byte, and a second
 after a failure. It prints a JSON line for each event: "starting", "ready", "handled" with the number, and "failed" with the error.
