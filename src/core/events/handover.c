@@ -217,6 +217,8 @@ static void emit_streams(const struct model *model, const struct event_sink *out
                               .before = row->raw_before,
                               .successor = row->successor,
                               .successor_seq = row->successor_seq,
+                              .skipped = row->skipped,
+                              .skipped_at_ns = row->skipped_at_ns,
                               .mirrored_at_ns = row->pair.mirrored_at_ns,
                               .end_seq = row->end.seq,
                               .away_at_ns = row->end.away_at_ns,

@@ -247,6 +247,10 @@ static void apply_past_stream(struct model *model, const struct event *any)
     if (row->created_ns == event->created_ns) {
         origin_take_break(row, event);
     }
+    if (event->skipped_at_ns > row->skipped_at_ns) {
+        row->skipped = event->skipped;
+        row->skipped_at_ns = event->skipped_at_ns;
+    }
 }
 
 bool view_knows_stream(const struct model *model, const struct evt_unseen_stream *event)
@@ -339,6 +343,8 @@ static const struct event_field past_stream_fields[] = {
     U64("taken_after_seq", past_stream.taken_after_seq),
     TEXT("sole_server", past_stream.sole_server),
     TEXT("taken_floors", past_stream.taken_floors),
+    I64("skipped", past_stream.skipped, UNIT_MSGS),
+    I64("skipped_at_ns", past_stream.skipped_at_ns, UNIT_UTC_NS),
 };
 
 static const struct event_field unseen_stream_fields[] = {

@@ -1024,6 +1024,8 @@ static const struct state_field stream_columns[] = {
     COLUMN_DERIVED("config_replicas", traits.replicas, STATE_I64),
     COLUMN_DERIVED("is_in_memory", traits.is_in_memory, STATE_BOOL),
     COLUMN_DERIVED("discards_new", traits.discards_new, STATE_BOOL),
+    COLUMN_ADDED("skipped", skipped, STATE_I64),
+    COLUMN_ADDED("skipped_at_ns", skipped_at_ns, STATE_I64),
 };
 #undef ROW
 

@@ -223,6 +223,7 @@ struct stream_row {
         bare_peak_mono_ns;    /* peak_per_s while it has no mirror, and its time */
     int64_t thrown_at_ns;     /* UTC of thrown_mono_ns */
     uint64_t thrown_held_seq; /* the highest of its mirrors', as another process saw it; 0 none */
+    int64_t skipped, skipped_at_ns; /* see shortfall_remember(); the time is UTC */
     /* Streams' rows plus 1, or 0; as fate_link_copies() last found them, so they may be free by now. */
     uint64_t sourcer, foreign_mirror;
     char *stuck_server;    /* the last one whose replica had stopped; NULL none */

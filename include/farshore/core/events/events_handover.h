@@ -67,6 +67,7 @@ struct evt_past_stream {
     uint64_t taken_after_seq; /* workers had finished the jobs up to this one */
     const char *sole_server;  /* the server of its only replica; NULL if it has several */
     const char *taken_floors; /* with taken_at_ns: see core/formats/queue_floors.h; NULL unknown */
+    int64_t skipped, skipped_at_ns; /* messages that a mirror was seen to lack; when, in UTC */
 };
 
 /* What was seen when the region returned that a failover deleted this stream from. Times are UTC. */

@@ -266,6 +266,7 @@ void judge_mirror(struct model *model, uint32_t mirror)
     if (row->is_gone) {
         return; /* it is not shown, so its changes are not logged */
     }
+    shortfall_remember(model, row);
     enum mirror_state state = state_of_mirror(model, row);
     enum mirror_state logged =
         row->logged_state != 0 ? (enum mirror_state)(row->logged_state - 1) : row->state;

@@ -36,10 +36,34 @@ static bool makes_gaps(const struct stream_traits *traits)
            traits->has_ttls || traits->drops_consumed;
 }
 
-/* A mirror copies the unused sequences that a failover leaves in its origin. */
-static bool has_same_gaps(const struct holes_side *origin, const struct holes_side *mirror)
+static struct holes_side side_of(const struct stream_row *row)
 {
-    return origin->first_seq == mirror->first_seq && holes_inner(origin) == holes_inner(mirror);
+    return (struct holes_side){row->first_seq, row->last_seq, row->msgs};
+}
+
+/* What the mirror was once seen to lack. One that was created since is whole again. */
+static int64_t count_skipped(const struct stream_row *origin, const struct stream_row *mirror)
+{
+    return origin->skipped_at_ns > mirror->created_ns ? wide_count(origin->skipped) : 0;
+}
+
+/* An origin's sample that is older than its mirror's may precede a removal from both. */
+void shortfall_remember(struct model *model, const struct mirror_row *row)
+{
+    const struct stream_row *mirror = &model->streams[row->stream];
+    struct stream_row *origin = &model->streams[row->origin];
+    const struct holes_side side = side_of(origin), copy = side_of(mirror);
+    struct holes holes;
+    if (holes_inner(&copy) == 0 || !origin->is_from_leader || !mirror->is_from_leader ||
+        origin->sample_mono_ns < mirror->sample_mono_ns || makes_gaps(&origin->traits) ||
+        row->is_partial || stream_traits_smaller(&mirror->traits, &origin->traits) != NULL) {
+        return;
+    }
+    holes_between(&side, &copy, &holes);
+    if (holes.low > count_skipped(origin, mirror)) {
+        origin->skipped = holes.low;
+        origin->skipped_at_ns = model->at_ns;
+    }
 }
 
 static bool is_expired(const struct model *model, int64_t stored_ns, int64_t max_age_ns)
@@ -80,8 +104,7 @@ struct shortfall shortfall_of(const struct model *model, const struct mirror_row
 {
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
-    const struct holes_side side = {origin->first_seq, origin->last_seq, origin->msgs};
-    const struct holes_side copy = {mirror->first_seq, mirror->last_seq, mirror->msgs};
+    const struct holes_side side = side_of(origin), copy = side_of(mirror);
     struct holes holes;
     holes_between(&side, &copy, &holes);
     struct shortfall out = {.limit = stream_traits_smaller(&mirror->traits, &origin->traits)};
@@ -98,8 +121,13 @@ struct shortfall shortfall_of(const struct model *model, const struct mirror_row
         int64_t lag = above(origin->last_seq, mirror->last_seq);
         out.low = wide_later(out.low, wide_minus(origin->msgs, wide_add(lag, mirror->msgs)));
     }
-    if (out.low > 0 || has_cause || !(makes_gaps(&origin->traits) || has_same_gaps(&side, &copy))) {
-        out.high = holes.high - (holes.head - head);
+    int64_t most = holes.high - (holes.head - head);
+    if (out.low > 0 || has_cause) {
+        out.high = most;
+    } else if (!makes_gaps(&origin->traits)) {
+        /* A mirror copies its origin's gaps, such as the unused sequences that a failover leaves. */
+        int64_t own = wide_minus(holes_inner(&copy), holes_inner(&side));
+        out.high = wide_least(wide_add(wide_later(own, count_skipped(origin, mirror)), head), most);
     }
     out.high = wide_later(out.high, head);
     out.low = out.low < out.high ? out.low : out.high;
@@ -124,7 +152,7 @@ uint64_t shortfall_reached_seq(const struct model *model, const struct mirror_ro
 {
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
-    const struct holes_side side = {origin->first_seq, origin->last_seq, origin->msgs};
+    const struct holes_side side = side_of(origin);
     int64_t apart = above(origin->last_seq, mirror->last_seq);
     if (apart == 0 || (apart <= UNCOUNTED_MOST && !has_same_messages(origin, mirror)) ||
         row->lag > 0 || row->contact_mono_ns == NEVER || origin->msgs > mirror->msgs ||

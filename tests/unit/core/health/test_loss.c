@@ -15,6 +15,7 @@
 #include "core/health/mirrors/shortfall.h"
 #include "core/model/model_impl.h"
 #include "farshore/core/advice/advice.h"
+#include "farshore/core/events/handover.h"
 #include "farshore/core/events/outage_record.h"
 #include "support/core/mirror_world.h"
 
@@ -520,8 +521,33 @@ static void the_gap_of_an_earlier_failover_is_no_loss(void **state)
     seconds_of(&seq, 10, 3);
     config_of(ORIGIN, NULL, "{\"retention\":\"limits\"}");
     assert_int_equal(most_missing(400, 400), 0);
-    assert_true(most_missing(400, 401) > 0);
-    assert_true(most_missing(400, 399) > 0);
+    assert_int_equal(most_missing(403, 400), 0); /* the mirror keeps what its origin has purged */
+    assert_true(most_missing(403, 404) > 0);
+}
+
+static void put_handover(void *context, const struct event *event)
+{
+    if (event->type == EVT_PAST_STREAM && event->u.past_stream.skipped > 0) {
+        *(struct event *)context = *event;
+    }
+}
+
+static void a_later_purge_does_not_hide_what_the_mirror_lacks(void **state)
+{
+    (void)state;
+    uint64_t seq = 1000;
+    struct event handed = {0};
+    seconds_of(&seq, 10, 3);
+    config_of(ORIGIN, NULL, "{\"retention\":\"limits\"}");
+    assert_true(most_missing(400, 402) >= 2);
+    assert_int_equal(most_missing(402, 402), 2);
+    assert_int_equal(most_missing(450, 402), 2);
+
+    hand_over_emit(world.model, HAND_OVER_STREAMS, &(struct event_sink){&handed, put_handover});
+    world.model->streams[world.model->mirrors[0].origin].skipped_at_ns = 0; /* a new process */
+    assert_int_equal(most_missing(450, 402), 0);
+    world_post(&world, &handed);
+    assert_int_equal(most_missing(450, 402), 2);
 }
 
 /* ---- limits ---- */
@@ -734,6 +760,7 @@ int main(void)
         TEST(a_newer_last_message_needs_a_recorded_comparison),
         TEST(holes_show_beside_a_lag),
         TEST(the_gap_of_an_earlier_failover_is_no_loss),
+        TEST(a_later_purge_does_not_hide_what_the_mirror_lacks),
         TEST(a_streams_own_limits_go_before_the_objective),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
