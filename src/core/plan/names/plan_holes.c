@@ -33,17 +33,28 @@ static bool may_have_lost_messages(const struct model *model, const struct strea
     return broken >= ORIGIN_THROWN_BACK || taken_jobs_holder(model, origin) != NULL;
 }
 
-/* Has the origin got messages back, as by a restore? The observer then sees no surplus, and keeps its sample. */
-static bool is_refuted(const struct model *model, const struct stream_row *origin,
-                       const struct holes_sample *sample)
+/*
+ * Has the origin got messages back, as by a restore? The observer then sees no surplus, and keeps its sample.
+ * A replica without a leader may instead have missed their removal, unless it has a later message.
+ */
+static enum tri is_refuted(const struct model *model, const struct stream_row *origin,
+                           const struct stream_row *mirror, const struct holes_sample *sample)
 {
     int64_t seen_ns = wide_minus(model->at_ns, model_age(model, origin->sample_mono_ns));
     int64_t gaps = wide_minus(wide_signed(origin->last_seq - origin->first_seq + 1), origin->msgs);
     bool has_more =
         origin->msgs > 0 && (origin->first_seq < sample->first_seq ||
                              gaps < wide_signed(holes_count(sample, origin->first_seq)));
-    return origin->created_ns > sample->at_ns ||
-           (has_more && wide_minus(seen_ns, sample->at_ns) > REPORT_DELAY_NS);
+    if (origin->created_ns > sample->at_ns) {
+        return TRI_YES;
+    }
+    if (!has_more || wide_minus(seen_ns, sample->at_ns) <= REPORT_DELAY_NS) {
+        return TRI_NO;
+    }
+    if (origin->is_from_leader || origin->last_seq > sample->last_seq) {
+        return TRI_YES;
+    }
+    return origin->last_seq < mirror->last_seq ? TRI_NO : TRI_UNKNOWN;
 }
 
 /* The newest sample whose last message the mirror has. A later one may list a value that a lost write replaced. */
@@ -63,16 +74,24 @@ static bool find_saved(const struct plan_ctx *ctx, const struct plan_stream *str
     return false;
 }
 
+/* TRI_UNKNOWN: there is one, but it is not used, because the origin may have its messages again. */
+static enum tri has_usable_sample(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                                  struct holes_sample *out)
+{
+    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
+    const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
+    if (ctx->request->keeps_removed || !stream->naming.is_reclaimed || origin == NULL ||
+        !find_saved(ctx, stream, out) || may_have_lost_messages(ctx->model, origin, mirror)) {
+        return TRI_NO;
+    }
+    enum tri refuted = is_refuted(ctx->model, origin, mirror, out);
+    return refuted == TRI_NO ? TRI_YES : refuted == TRI_YES ? TRI_NO : TRI_UNKNOWN;
+}
+
 static bool find_sample(const struct plan_ctx *ctx, const struct plan_stream *stream,
                         struct holes_sample *out)
 {
-    if (ctx->request->keeps_removed || !stream->naming.is_reclaimed ||
-        !find_saved(ctx, stream, out)) {
-        return false;
-    }
-    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
-    return origin != NULL && !is_refuted(ctx->model, origin, out) &&
-           !may_have_lost_messages(ctx->model, origin, plan_mirror_of(ctx->model, stream));
+    return has_usable_sample(ctx, stream, out) == TRI_YES;
 }
 
 /* The origin has none of the mirror's values. Was that a purge? A lost write replaces those of one key. */
@@ -280,10 +299,16 @@ void plan_put_holes(struct plan_ctx *ctx, struct plan_stream *stream, struct jso
     const struct stream_row *origin = plan_origin_of(ctx->model, stream);
     const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
     struct holes_sample sample;
-    bool has_sample = find_sample(ctx, stream, &sample);
-    if (is_pruned(stream)) {
+    enum tri usable = has_usable_sample(ctx, stream, &sample);
+    bool has_sample = usable == TRI_YES;
+    if (usable == TRI_UNKNOWN) {
+        int64_t before = wide_minus(wide_signed(sample.first_seq), wide_signed(origin->first_seq));
+        json_int(out, HOLES_RETURNING,
+                 wide_add(before, wide_signed(holes_count(&sample, origin->first_seq))));
+    } else if (is_pruned(stream)) {
         JSON_ADD(out, JSON_IF(has_sample, JSON_BOOL(RECORDED_PRUNES, true)));
-    } else if (origin != NULL && mirror != NULL && !has_same_messages(origin, mirror)) {
+    } else if (origin != NULL && mirror != NULL &&
+               ((has_sample && !origin->is_from_leader) || !has_same_messages(origin, mirror))) {
         if (has_sample) {
             uint64_t from = find_first_erased(ctx, stream, &sample);
             json_uint(out, RECORDED_FROM, from);

@@ -207,6 +207,44 @@ static void an_origin_that_has_the_messages_again_refutes_the_sample(void **stat
     assert_true(recorded("first_seq") <= 1);
 }
 
+/* The leader is dead, and a replica that has all its messages up to `last` reports instead. */
+static void fail_over_with_lone_replica(uint64_t last, uint64_t mirrored)
+{
+    struct event report = world_stream("APP", "X", 2, last);
+    put_pair("X", CONFIG("X", LIMITS), (struct held){1, 90, 90}, mirrored);
+    save(SAMPLE(1, 100, "\"holes\":[1,10]"));
+    world_seconds(&world, 5);
+    report.u.stream.is_leader = false;
+    report.u.stream.first_seq = 1;
+    report.u.stream.msgs = (int64_t)last;
+    report.u.stream.created_ns = origin_created_ns;
+    world_post(&world, &report);
+    fail_over();
+}
+
+static void a_replica_that_is_behind_its_mirror_has_missed_the_purge(void **state)
+{
+    (void)state;
+    fail_over_with_lone_replica(100, 110);
+    assert_int_equal(value_of("holes.X", HOLES_COUNT), 10);
+}
+
+static void a_replica_with_a_later_message_shows_a_restore(void **state)
+{
+    (void)state;
+    fail_over_with_lone_replica(110, 110);
+    assert_false(has_steps("holes"));
+    assert_int_equal(recorded(HOLES_RETURNING), 0);
+}
+
+static void a_replica_that_may_have_missed_the_purge_announces_the_return(void **state)
+{
+    (void)state;
+    fail_over_with_lone_replica(100, 100);
+    assert_false(has_steps("holes"));
+    assert_int_equal(recorded(HOLES_RETURNING), 10);
+}
+
 static void a_sample_that_is_newer_than_the_origins_last_report_is_used(void **state)
 {
     (void)state;
@@ -457,6 +495,9 @@ int main(void)
         TEST(an_old_sample_leaves_given_up_jobs_to_the_reconcile),
         TEST(a_day_of_finished_jobs_does_not_delay_the_failover),
         TEST(an_origin_that_has_the_messages_again_refutes_the_sample),
+        TEST(a_replica_that_is_behind_its_mirror_has_missed_the_purge),
+        TEST(a_replica_with_a_later_message_shows_a_restore),
+        TEST(a_replica_that_may_have_missed_the_purge_announces_the_return),
         TEST(a_sample_that_is_newer_than_the_origins_last_report_is_used),
         TEST(a_sample_from_before_the_origins_creation_is_not_used),
         TEST(an_expired_message_takes_no_older_one_of_its_subject_along),
