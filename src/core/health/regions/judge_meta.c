@@ -168,6 +168,17 @@ bool judge_lacks_contact(const struct model *model, const struct server_row *row
     return claim != NULL && lists_as_silent(claim, row->name);
 }
 
+bool judge_has_contact(const struct model *model, const struct server_row *row)
+{
+    const struct claim *claim = best_claim(model, row->domain);
+    for (uint32_t i = 0; claim != NULL && i < claim->peer_count; i++) {
+        if (text_equal(claim->peers[i].name, row->name)) {
+            return is_peer_alive(&claim->peers[i]);
+        }
+    }
+    return false;
+}
+
 bool judge_peers_of(const struct model *model, uint32_t region, struct peer_reports *out)
 {
     const struct claim *claim = best_claim(model, model_domain(model, region));

@@ -197,10 +197,17 @@ static enum verdict verdict_of_life(const struct model *model, struct region_row
     if (now->verdict == VERDICT_PARTITION && is_young_partition(model, row)) {
         return VERDICT_DEGRADED;
     }
-    if (now->verdict == VERDICT_OK && judge_is_clearing(model, row)) {
+    if (now->verdict != VERDICT_OK) {
+        return now->verdict;
+    }
+    /* After a reconnect, the last replies of servers that have just died are still fresh. */
+    uint32_t region = (uint32_t)(row - model->regions);
+    if (judge_is_clearing(model, row) ||
+        (row->verdict == VERDICT_DEGRADED &&
+         (!witness_has_new_replies(model, region) || witness_awaits_servers(model, region)))) {
         return VERDICT_DEGRADED;
     }
-    return now->verdict;
+    return witness_awaits_servers(model, region) ? VERDICT_UNKNOWN : VERDICT_OK;
 }
 
 /* If other regions lost the region while it was up, their silence no longer proves an outage. That
@@ -272,6 +279,9 @@ static enum verdict verdict_of(struct model *model, struct region_row *row,
     case VERDICT_DEGRADED:
     case VERDICT_PARTITION:
         verdict = verdict_of_life(model, row, now);
+        if (verdict == VERDICT_UNKNOWN) {
+            return verdict; /* replies are awaited, which is no trouble */
+        }
         break;
     }
     bool is_trouble = verdict > VERDICT_DEGRADED;

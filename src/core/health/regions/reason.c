@@ -220,6 +220,8 @@ static void put_trouble(const struct model *model, struct region_row *row, uint3
         put_lag(row, model_age(model, row->trouble_mono_ns));
         put(row, ", OK after ");
         put_lag(row, model->clear_ns);
+    } else if (row->said.verdict == VERDICT_OK) {
+        put(row, "; waiting for each to reply again");
     }
 }
 
@@ -272,9 +274,13 @@ void reason_build(struct model *model, uint32_t region, const struct witness *wi
     case VERDICT_DEGRADED:
         put_trouble(model, row, region, witnesses, count);
         break;
+    case VERDICT_UNKNOWN:
+        put(row, witness_awaits_servers(model, region) && judge_answers(model, region)
+                     ? " so far; others have not replied yet"
+                     : "");
+        break;
     case VERDICT_OK:
     case VERDICT_BLIND:
-    case VERDICT_UNKNOWN:
     case VERDICT_RETIRED:
         break;
     }

@@ -16,6 +16,7 @@
 #include "core/health/promotion/subject_drift.h"
 #include "core/health/stream_life.h"
 #include "core/health/stream_quorum.h"
+#include "core/model/wiring.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/login_refusal.h"
@@ -27,6 +28,7 @@
 #define RECONNECT_NS (700 * NS_PER_MS)
 #define PROBE_FRESH_NS (5 * NS_PER_S)
 #define REPORT_FRESH_NS (15 * NS_PER_S) /* the observer's heartbeat is read every 10 s */
+#define REPLICAS_USUAL 3
 #define OBSERVER_SOURCE (WITNESS_THIRD + 31)
 
 int64_t witness_fresh_ns(const struct model *model)
@@ -96,6 +98,66 @@ static bool awaits_first_reply(const struct model *model, const struct server_ro
            !(was_lost_before(model, row) || judge_lacks_contact(model, row));
 }
 
+/*
+ * The servers that the region's streams need, beyond those that are known by name. A server that restarted
+ * alone names none of its peers.
+ */
+static uint32_t count_unnamed(const struct model *model, uint32_t region, uint32_t named)
+{
+    int64_t replicas = 0;
+    if (named == 0 || named >= REPLICAS_USUAL || model->meta.size <= model->server_order_count ||
+        !model_has_system_account(model) || wiring_is_stretched(model)) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->account != NULL && row->region == region && row->gone_mono_ns == NEVER) {
+            replicas = wide_later(replicas, wide_later(row->traits.replicas, row->replicas));
+        }
+    }
+    return (uint32_t)wide_clamp(replicas - named, 0, SPLIT_SERVERS);
+}
+
+struct awaited {
+    uint32_t named, unvouched;
+    bool is_early; /* the region has only just begun to respond */
+};
+
+static struct awaited find_awaited(const struct model *model, uint32_t region)
+{
+    struct awaited out = {.is_early = true};
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->region != region) {
+            continue;
+        }
+        out.named++;
+        out.unvouched += awaits_first_reply(model, row) && !judge_has_contact(model, row) ? 1 : 0;
+        out.is_early =
+            out.is_early && witness_is_within(model, row->since.mono_ns, witness_fresh_ns(model));
+    }
+    return out;
+}
+
+bool witness_awaits_servers(const struct model *model, uint32_t region)
+{
+    const struct awaited awaited = find_awaited(model, region);
+    return awaited.unvouched > 0 ||
+           (awaited.is_early && count_unnamed(model, region, awaited.named) > 0);
+}
+
+bool witness_has_new_replies(const struct model *model, uint32_t region)
+{
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->region == region && row->state == SERVER_UP &&
+            row->last_mono_ns < model->regions[region].since.mono_ns) {
+            return false;
+        }
+    }
+    return true;
+}
+
 struct replies witness_replies(const struct model *model, uint32_t region, bool direct_only)
 {
     struct replies received = {.newest_mono_ns = NEVER, .bye_mono_ns = NEVER};
@@ -116,6 +178,12 @@ struct replies witness_replies(const struct model *model, uint32_t region, bool 
         received.up += row->state == SERVER_UP && witness_is_within(model, last, fresh_ns) ? 1 : 0;
         received.disabled += row->state == SERVER_UP && row->is_disabled ? 1 : 0;
         received.newest_mono_ns = last > received.newest_mono_ns ? last : received.newest_mono_ns;
+    }
+    if (received.up > 0 && received.known < REPLICAS_USUAL) {
+        const struct awaited awaited = find_awaited(model, region);
+        uint32_t unnamed = awaited.is_early ? 0 : count_unnamed(model, region, awaited.named);
+        received.known += unnamed;
+        received.away += unnamed;
     }
     return received;
 }

@@ -172,6 +172,8 @@ void witness_set_reach(const struct model *model, const struct reach_row *row, s
 
 /* Like judge_is_peer_silent(), but also by the report of a leader that was only just seen. */
 bool judge_lacks_contact(const struct model *model, const struct server_row *row);
+/* Does the meta leader report recent contact with the server? */
+bool judge_has_contact(const struct model *model, const struct server_row *row);
 
 /* ---- judge_region.c ---- */
 
@@ -184,6 +186,11 @@ bool judge_is_downable(const struct model *model, const struct region_row *row,
 int64_t judge_hold_left_ns(const struct model *model, const struct region_row *row);
 /* True if the region has recovered, but the clear time has not passed yet. */
 bool judge_is_clearing(const struct model *model, const struct region_row *row);
+
+/* Is one of its servers expected to reply for the first time, without a meta leader that vouches for it? */
+bool witness_awaits_servers(const struct model *model, uint32_t region);
+/* Has each of its servers that count as up replied since its verdict last changed? */
+bool witness_has_new_replies(const struct model *model, uint32_t region);
 
 bool witness_is_port_probe(const struct probe_row *row);
 

@@ -300,6 +300,60 @@ static void replies_in_flight_do_not_degrade_a_region_with_an_old_handover(void 
     world_end(&world);
 }
 
+static void expect_no_ok_until_one_server_of_three(void)
+{
+    for (int second = 0; second < 4; second++) {
+        world_second(&world);
+        assert_int_not_equal(world_region(&world, "rg1").verdict, VERDICT_OK);
+    }
+    expect_one_server_of_three();
+}
+
+static void a_region_is_not_ok_while_nothing_vouches_for_its_named_servers(void **state)
+{
+    (void)state;
+    begin_with_one_server_of_three();
+    expect_no_ok_until_one_server_of_three();
+}
+
+static void a_lone_server_is_not_the_whole_region_of_a_replicated_stream(void **state)
+{
+    struct event config = {.type = EVT_STREAM_CONFIG,
+                           .u.stream_config = {.server = world_server_name(2),
+                                               .cluster = "rg1",
+                                               .account = "APP",
+                                               .stream = "ORDERS",
+                                               .replicas = 3,
+                                               .raw = "{\"num_replicas\":3}"}};
+    struct event report = world_stream("APP", "ORDERS", 2, 10);
+    (void)state;
+    world_begin(&world, 6);
+    world.is_alive[0] = world.is_alive[1] = false;
+    world.leader = -1;
+    for (unsigned server = 2; server < 6; server++) {
+        world_answer(&world, server, world_region_name(server));
+        world_meta(&world, server);
+    }
+    world_post(&world, &report);
+    world_post(&world, &config);
+    expect_no_ok_until_one_server_of_three();
+}
+
+static void a_reconnect_does_not_make_dead_servers_look_healthy(void **state)
+{
+    (void)state;
+    world_begin(&world, 6);
+    world_seconds(&world, 10);
+    world_pass(&world, 100 * WORLD_MS);
+    world.is_alive[0] = world.is_alive[1] = false;
+    world_conn(&world, "rg1", CONN_LOST);
+    world_tick(&world);
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_DEGRADED);
+    world_pass(&world, 200 * WORLD_MS);
+    world_conn(&world, "rg1", CONN_UP);
+    expect_no_ok_until_one_server_of_three();
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -309,6 +363,9 @@ int main(void)
         cmocka_unit_test(a_dead_server_with_all_gateways_is_no_partition),
         cmocka_unit_test(a_connection_from_before_a_stand_still_is_no_life_after_it),
         cmocka_unit_test(a_lonely_leader_proves_no_quorum),
+        cmocka_unit_test(a_region_is_not_ok_while_nothing_vouches_for_its_named_servers),
+        cmocka_unit_test(a_lone_server_is_not_the_whole_region_of_a_replicated_stream),
+        cmocka_unit_test(a_reconnect_does_not_make_dead_servers_look_healthy),
         cmocka_unit_test(a_new_process_counts_the_servers_that_the_observer_has_lost),
         cmocka_unit_test(a_new_process_counts_the_servers_that_the_meta_leader_has_lost),
         cmocka_unit_test(replies_in_flight_do_not_degrade_a_region_with_an_old_handover),
