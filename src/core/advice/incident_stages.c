@@ -14,11 +14,13 @@
 #include "core/health/consumers/applications.h"
 #include "core/health/recovery/unrecovered.h"
 #include "core/health/run_effects.h"
+#include "core/model/rows_problem.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/events/outage_record.h"
 #include "farshore/core/formats/outcome_counts.h"
 #include "farshore/core/problems/harms.h"
+#include "farshore/core/problems/problem_list.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_applications.h"
 #include "farshore/core/views/view_kept.h"
@@ -91,6 +93,21 @@ static bool is_failing_over(const struct model *model, const char *region)
     return false;
 }
 
+/* The problem of a region that responds, while no stream accepts writes for want of a leader; NULL none. */
+static const struct problem_row *find_leaderless(const struct model *model, const char *region)
+{
+    for (uint32_t i = 0; i < model->problem_count; i++) {
+        const struct problem_row *row = &model->problems[i];
+        if (row->last.kind == &problem_stream_leaderless && row->last.is_total &&
+            text_equal(row->last.region, region) &&
+            row->seen_mono_ns - row->since.mono_ns >= row->last.kind->lasting_ns &&
+            model_age(model, row->seen_mono_ns) <= MISSES * model->interval_ns) {
+            return row;
+        }
+    }
+    return NULL;
+}
+
 static bool has_stopped(const struct run_view *run)
 {
     return run->state == ACT_STOPPED || run->is_lost;
@@ -153,6 +170,11 @@ static void follow_failover(const struct stage_ctx *ctx)
     bool has_run = find_run(ctx, RUN_FAILS_OVER, &run) && text_equal(run.from, region->name);
     int64_t left_out = has_run ? count_left_out(&run) : 0;
 
+    if (has_run) {
+        row->is_evacuation = text_equal(run.verb, name_of(&names_plan_verb, VERB_EVACUATE));
+    } else if (!row->has_moved && region->successor == NULL) {
+        row->is_evacuation = row->is_evacuation && region->verdict != VERDICT_DOWN;
+    }
     row->has_moved = row->has_moved || region->successor != NULL;
     if (left_out > 0) { /* the observer may have reported the stage as done already */
         row->failover_left_out = left_out;
@@ -213,10 +235,12 @@ static void follow_return(const struct stage_ctx *ctx)
     bool is_safe = region->moved.state == MOVED_NOTHING || region->moved.state == MOVED_FENCED;
     bool awaits_servers = region->servers_up < region->servers && !ctx->now->is_reconciled &&
                           (ctx->row->has_moved || is_failing_over(ctx->model, region->name));
+    bool is_leaderless = find_leaderless(ctx->model, region->name) != NULL;
 
-    if (step_region_is_up(region) && is_safe && !awaits_servers) {
+    if (step_region_is_up(region) && is_safe && !awaits_servers && !is_leaderless) {
         set_stage(ctx->row, STAGE_BACK, STAGE_DONE, ctx->seen_at_ns);
-    } else if (region->verdict == VERDICT_DOWN || region->moved.state == MOVED_AWAY) {
+    } else if (region->verdict == VERDICT_DOWN || region->moved.state == MOVED_AWAY ||
+               is_leaderless) {
         set_stage(ctx->row, STAGE_BACK, STAGE_PENDING, 0);
     }
 }
@@ -343,10 +367,11 @@ static void follow(struct model *model, const struct situation *now, uint32_t re
     }
 }
 
-/* A failover on an operator's word that the region is dead needs no DOWN verdict. */
+/* Neither streams without leaders, nor a failover on an operator's word, need a DOWN verdict. */
 static bool is_dead(const struct model *model, const struct region_row *region)
 {
     return region->verdict == VERDICT_DOWN ||
+           (region->verdict == VERDICT_DEGRADED && find_leaderless(model, region->name) != NULL) ||
            (region->verdict != VERDICT_OK && is_failing_over(model, region->name));
 }
 
@@ -390,6 +415,13 @@ static void begin_incident(struct model *model, const struct region_row *region)
     bool is_first_verdict = region->verdict == VERDICT_DOWN &&
                             (region->life_mono_ns != NEVER || region->past_mono_ns != NEVER);
     set_stage(row, STAGE_DETECTED, STAGE_DONE, is_first_verdict ? region->since.at_ns : 0);
+    const struct problem_row *leaderless = find_leaderless(model, region->name);
+    if (leaderless != NULL && region->verdict == VERDICT_DEGRADED) {
+        row->is_evacuation = row->is_from_harm = true;
+        row->began_at_ns = wide_count(leaderless->since.at_ns);
+        row->stages[STAGE_DETECTED].at_ns =
+            wide_add(row->began_at_ns, problem_stream_leaderless.lasting_ns);
+    }
 }
 
 /* The region of the incident that is not over; ROW_NONE. */
@@ -585,6 +617,7 @@ static const struct state_field columns[] = {
     COLUMN_ADDED("failed_over_left_out", failover_left_out, STATE_I64),
     COLUMN_ADDED("protected_left_out", protection_left_out, STATE_I64),
     COLUMN_ADDED("is_from_harm", is_from_harm, STATE_BOOL),
+    COLUMN_ADDED("is_evacuation", is_evacuation, STATE_BOOL),
 };
 #undef ROW
 

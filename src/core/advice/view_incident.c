@@ -83,7 +83,9 @@ bool incident_read(const struct model *model, struct incident_view *out)
     }
     out->region = row->region;
     out->is_from_harm = row->is_from_harm;
+    out->is_evacuation = row->is_evacuation;
     out->is_over = row->ended.mono_ns != NEVER;
+    out->over_ns = out->is_over ? model_age(model, row->ended.mono_ns) : 0;
     out->elapsed_ns = incident_after_ns(row, out->is_over ? row->ended.at_ns : model->at_ns);
     out->stages[STAGE_FAILED_OVER].objective_ns = model->stream_rto_ns;
     out->stages[STAGE_APPLICATIONS].objective_ns = model->api_rto_ns;
@@ -159,7 +161,9 @@ const char *incident_stage_name(const struct incident_view *incident, enum stage
         [STAGE_APPLICATIONS] = "apps",    [STAGE_BACK] = "return",
         [STAGE_RECONCILED] = "reconcile", [STAGE_PROTECTED] = "failback",
     };
-    return stage == STAGE_PROTECTED && incident->is_by_demote ? "demote" : names[stage];
+    return stage == STAGE_PROTECTED && incident->is_by_demote      ? "demote"
+           : stage == STAGE_FAILED_OVER && incident->is_evacuation ? "evacuate"
+                                                                   : names[stage];
 }
 
 void incident_stage_time(char out[STAGE_TEXT_BYTES], const struct incident_view *incident,

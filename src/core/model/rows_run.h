@@ -64,6 +64,7 @@ struct incident_row {
     int64_t seen_mono_ns; /* when its stages were last evaluated; NEVER */
     struct since ended;   /* NEVER while it lasts */
     bool has_moved;       /* a stream was failed over */
+    bool is_evacuation;   /* its streams leave, or have left, a region that responds */
     bool has_failed_back, has_demoted; /* which run ended it; neither if that was not seen */
     struct {
         enum stage_state state;

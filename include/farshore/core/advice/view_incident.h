@@ -1,7 +1,8 @@
 /*
  * view_incident.h - the stages of the current incident, from the outage until the streams have copies again.
  *
- * An incident begins when a region that has streams or mirrors is DOWN. It ends when the region recovers without a
+ * An incident begins when a region that has streams or mirrors is DOWN, or when no stream has a leader.
+ * It ends when the region recovers without a
  * failover, or else when the failed-over streams are protected again, and stays in view for INCIDENT_SHOWN_NS.
  * Its clocks count from the region's death, or from the failures of applications that led up to it.
  * The observer hands its times to all other processes. Without one, a process that did not see a stage complete
@@ -53,9 +54,11 @@ struct incident_view {
     const char *region;
     bool is_over;
     bool is_by_demote;    /* a demote takes the place of the failback */
+    bool is_evacuation;   /* an evacuation takes the place of the failover */
     bool is_from_harm;    /* it began when applications failed, before the region died */
     int64_t began_at_ns;  /* UTC; 0 unknown */
     int64_t elapsed_ns;   /* since the outage began, or how long it lasted; -1 unknown */
+    int64_t over_ns;      /* since it ended */
     int64_t objective_ns; /* the earliest one of a stage that is still awaited; 0 none */
     enum stage current;   /* STAGES once it is over */
     struct stage_view stages[STAGES];

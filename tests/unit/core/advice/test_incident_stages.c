@@ -296,8 +296,28 @@ static void the_clock_of_an_evacuation_starts_when_writes_began_to_fail(void **s
 {
     (void)state;
     evacuate();
-    assert_in_range(incident().elapsed_ns, 43 * NS_PER_S, 45 * NS_PER_S);
-    assert_after(STAGE_FAILED_OVER, 36);
+    /* The leader's last sample was valid for 3 s. */
+    assert_in_range(incident().elapsed_ns, 40 * NS_PER_S, 42 * NS_PER_S);
+    assert_after(STAGE_FAILED_OVER, 33);
+    assert_string_equal(line(), "detected T,evacuate T,apps unknown,[return],reconcile,failback");
+}
+
+static void streams_without_leaders_are_an_incident_before_any_run(void **state)
+{
+    struct incident_view view;
+    (void)state;
+    world.is_alive[1] = world.is_alive[2] = false;
+    streams[ORIGIN].leader = -1;
+    pass(10);
+    assert_false(view_incident(world.model, &view)); /* an election may take this long */
+    pass(50);
+    assert_string_equal(line(), "detected T,[evacuate],apps,return,reconcile,failback");
+    assert_in_range(incident().elapsed_ns, 54 * NS_PER_S, 60 * NS_PER_S);
+    world.is_alive[1] = world.is_alive[2] = true;
+    streams[ORIGIN].leader = 0;
+    pass(20);
+    assert_true(incident().is_over);
+    assert_string_equal(line(), "detected T,no failover,return T");
 }
 
 static void a_dead_standby_needs_no_failover(void **state)
@@ -559,6 +579,7 @@ int main(void)
         TEST(a_failed_return_continues_the_incident),
         TEST(an_evacuated_region_has_returned_once_all_its_servers_are_up),
         TEST(the_clock_of_an_evacuation_starts_when_writes_began_to_fail),
+        TEST(streams_without_leaders_are_an_incident_before_any_run),
         TEST(a_dead_standby_needs_no_failover),
         TEST(a_late_process_invents_no_time),
         TEST(a_late_process_takes_the_times_of_the_observer),
