@@ -16,9 +16,11 @@
 /* Times are UTC. A text is "" if it does not apply. */
 struct listed_incident {
     int64_t start_ns, end_ns; /* while it is open, the end is that of the recording */
-    int64_t recording_start_ns;
-    bool is_open, has_failover;
-    int mode_rank; /* of the recording's process; the lowest knows most */
+    int64_t recording_start_ns, recording_end_ns;
+    const char *move; /* review_move_name(); NULL if no stream was failed over */
+    bool is_open;
+    bool is_warning; /* it is named after a warning, which may outlast other incidents */
+    int mode_rank;   /* of the recording's process; the lowest knows most */
     char title[REVIEW_TITLE_BYTES];
     char problem[LISTED_NAME_BYTES], subject[LISTED_NAME_BYTES], region[LISTED_NAME_BYTES];
     char deployment[LISTED_NAME_BYTES];
@@ -38,7 +40,7 @@ enum fs_status incident_list_read(struct incident_list *list, const char *path, 
 /* Drop the repeats, and sort the rest by their start. */
 void incident_list_finish(struct incident_list *list);
 
-/* The incident that began in this second, or else the newest that lasted then. NULL if there is none. */
+/* The incident that began in this second, or else the newest that lasted then, a warning last. NULL if there is none. */
 const struct listed_incident *incident_list_find(const struct incident_list *list, int64_t at_ns);
 
 void incident_list_text(const struct incident_list *list, struct strbuf *out);

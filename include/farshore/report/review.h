@@ -54,6 +54,7 @@ struct review_loss {
     char *account, *account_key, *stream, *origin;
     char *origin_region;
     bool is_known, is_rpo_at_least;
+    bool lacks_older;        /* the mirror may lack messages before its last one */
     int64_t low, high;       /* messages; high < 0: unknown */
     struct allowance unseen; /* as in loss_view */
     int64_t rpo_ns;          /* age of the first message lost; -1 unknown */
@@ -85,7 +86,14 @@ struct review_problem {
     char *kind, *subject, *text, *cause, *hurts;
     struct instant start, found, end; /* `end` is unset while it lasts */
     bool is_failing;
+    bool has_got_worse; /* at `end` it went on as a failure, in another row */
     enum tri moving_helps;
+};
+
+/* A server that was down, or had shut down, during an incident. */
+struct review_server {
+    char *name;
+    struct instant last_reply;
 };
 
 /* One region's history during an incident. */
@@ -127,8 +135,9 @@ struct review_incident {
     size_t region_count;
     size_t main;         /* index of the worst affected region; its name is NULL if there is none */
     struct instant well; /* since when its regions are healthy again */
+    struct review_server *servers;
     struct review_problem *problems;
-    struct tally problem_tally;
+    struct tally server_tally, problem_tally;
     const struct review_problem *lead; /* set by review_end(); NULL if it is about a region */
     struct instant fault;              /* what all offsets count from */
     enum fault_basis basis;
@@ -196,6 +205,12 @@ void review_choose(struct review *review, int64_t at_ns);
 
 /* "region east DOWN", or the text of its leading problem. */
 void review_print_title(const struct review_incident *incident, char out[REVIEW_TITLE_BYTES]);
+
+/* True if the incident's streams were moved by an evacuation, and not by a failover. */
+bool review_is_evacuated(const struct review_incident *incident);
+
+/* "evacuation" or "failover". */
+const char *review_move_name(const struct review_incident *incident);
 
 /* The chosen incident, or else the worst: by a failover, then by harm, then by length. NULL if there is none. */
 const struct review_incident *review_worst(const struct review *review);

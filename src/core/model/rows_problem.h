@@ -27,7 +27,7 @@ struct problem_row {
 struct harm_row {
     char *kind, *subject, *text, *cause, *hurts, *region;
     struct since since;
-    int64_t seen_mono_ns; /* when its problem was last there */
+    int64_t seen_mono_ns; /* when its problem was last there; of a failure, last failing */
     enum tri moving_helps;
     bool is_failing, is_over;
 };

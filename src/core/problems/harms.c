@@ -5,9 +5,7 @@
 
 #include "causes.h"
 #include "memory.h"
-
-/* Problems that follow each other this closely are one failure. It covers the time to find the second. */
-#define UNBROKEN_NS (15 * NS_PER_S)
+#include "search.h"
 
 /* A warning that turns critical this soon was that failure's beginning. An older one is not. */
 #define PRELUDE_NS (60 * NS_PER_S)
@@ -19,6 +17,11 @@ static bool is_lasting_harm(const struct problem *problem)
            problem->for_ns >= problem->kind->webhook.after_ns && problem->kind != &problem_region &&
            !PROBLEM_IS(problem, &problem_check, &problem_kubernetes, &problem_unprotected,
                        &problem_no_mirror, &problem_storage_low);
+}
+
+static bool is_failure(const struct problem *problem)
+{
+    return problem->severity == SEV_CRIT && (problem->harms & HARMS_SERVICE) != 0;
 }
 
 static bool is_same(const struct harm_row *harm, const struct problem *problem)
@@ -84,26 +87,33 @@ bool harms_next(const struct model *model, size_t *at, struct evt_harm *out)
     return false;
 }
 
-static void emit_start(const struct model *model, const struct problem *problem,
-                       const struct event_sink *out)
+/* A failure that goes on as a warning waits for verdict.clear, as one that ends does. */
+static void emit_change(const struct model *model, const struct problem *problem,
+                        const struct event_sink *out)
 {
     const struct harm_row *known = find_open(model, problem);
-    bool is_failing = problem->severity == SEV_CRIT && (problem->harms & HARMS_SERVICE) != 0;
+    bool is_failing = is_failure(problem);
     if (problems_row(model, problem) == NULL ||
-        (known != NULL && (known->is_failing || !is_failing))) {
+        (known != NULL && known->is_failing == is_failing)) {
         return;
     }
-    bool has_own_start = known != NULL && problem->for_ns > PRELUDE_NS;
+    int64_t age_ns = known != NULL && problem->for_ns > PRELUDE_NS ? 0 : problem->for_ns;
+    if (known != NULL && known->is_failing) {
+        age_ns = model_age(model, known->seen_mono_ns);
+        if (age_ns < model->clear_ns) {
+            return;
+        }
+    }
     const struct evt_harm harm = {.kind = problem->kind->id,
                                   .subject = text_unless_empty(problem->subject),
                                   .text = problem->text,
                                   .cause = text_unless_empty(problem->cause),
                                   .hurts = text_unless_empty(problem->hurts),
                                   .region = text_unless_empty(problem->region),
-                                  .age_ns = has_own_start ? 0 : problem->for_ns,
+                                  .age_ns = age_ns,
                                   .is_failing = is_failing,
                                   .moving_helps = problem->moving_helps,
-                                  .is_any_failing = is_failing || does_another_fail(model, NULL)};
+                                  .is_any_failing = is_failing || does_another_fail(model, known)};
     out->put(out->context, &(struct event){.type = EVT_HARM, .u.harm = harm});
 }
 
@@ -119,7 +129,7 @@ void harms_emit(const struct model *model, const struct event_sink *out)
     }
     for (size_t i = 0; may_harm && i < list.shown; i++) {
         if (is_lasting_harm(&list.at[i])) {
-            emit_start(model, &list.at[i], out);
+            emit_change(model, &list.at[i], out);
         }
     }
     for (uint32_t i = 0; i < model->harm_count; i++) {
@@ -134,12 +144,44 @@ void harms_emit(const struct model *model, const struct event_sink *out)
     }
 }
 
+/* Only the list shows whether a warning has taken over the severity of an effect. */
+static bool still_fails(const struct model *model, const struct problem_row *row)
+{
+    struct problem_list list;
+    if (is_failure(&row->last)) {
+        return true;
+    }
+    view_problems(model, &list);
+    for (size_t i = 0; i < list.count; i++) {
+        if (problem_is_same(&list.at[i], &row->last)) {
+            return is_failure(&list.at[i]);
+        }
+    }
+    return false;
+}
+
 void harms_sweep(struct model *model)
 {
     for (struct harm_row *row = model->harms; row < model->harms + model->harm_count; row++) {
         const struct problem_row *problem = row->is_over ? NULL : find_problem(model, row);
-        row->seen_mono_ns = problem != NULL ? problem->seen_mono_ns : row->seen_mono_ns;
+        if (problem != NULL && (!row->is_failing || still_fails(model, problem))) {
+            row->seen_mono_ns = problem->seen_mono_ns;
+        }
     }
+}
+
+/* A replay may not find the problem that an older version recorded. Then only its event ends the harm. */
+int64_t harms_failure_age_ns(const struct model *model)
+{
+    int64_t least_ns = -1;
+    for (const struct harm_row *row = model->harms; row < model->harms + model->harm_count; row++) {
+        if (row->is_failing && !row->is_over) {
+            int64_t age_ns =
+                find_problem(model, row) != NULL ? model_age(model, row->seen_mono_ns) : 0;
+            least_ns = least_ns < 0 ? age_ns : wide_least(least_ns, age_ns);
+        }
+    }
+    return least_ns;
 }
 
 /* A problem that a move would not end, such as a full stream, is an incident of its own. */
@@ -150,7 +192,7 @@ int64_t harms_before_death(const struct model *model, const char *region, int64_
         const struct harm_row *row = &model->harms[i];
         int64_t seen_at_ns = wide_add(model->at_ns, -model_age(model, row->seen_mono_ns));
         if (row->is_failing && row->moving_helps != TRI_NO && text_equal(row->region, region) &&
-            row->since.at_ns > 0 && wide_add(seen_at_ns, UNBROKEN_NS) >= began_at_ns) {
+            row->since.at_ns > 0 && wide_add(seen_at_ns, HARMS_UNBROKEN_NS) >= began_at_ns) {
             began_at_ns = wide_least(began_at_ns, row->since.at_ns);
         }
     }

@@ -3,6 +3,7 @@
  */
 #include "memory.h"
 
+#include "farshore/core/model/log_parts.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_kept.h"
 #include "search.h"
@@ -114,7 +115,9 @@ static bool follow(struct model *model, struct problem_row *row)
         return true;
     }
     if (row->is_logged) {
-        CHANGE(model, SEV_OK, "ended: ", row->last.brief);
+        char age[DURATION_TEXT_BYTES];
+        (void)duration_print_age(age, model_age(model, row->seen_mono_ns));
+        CHANGE(model, SEV_OK, LOG_ENDED, row->last.brief, ", last seen ", age, " ago");
     }
     return false;
 }

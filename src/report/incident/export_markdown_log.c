@@ -11,6 +11,7 @@
 
 #include "export_markdown.h"
 #include "farshore/base/array.h"
+#include "farshore/base/text.h"
 #include "farshore/core/model/log_parts.h"
 
 #define TIMELINE_ROWS 100
@@ -153,8 +154,9 @@ static bool is_news(const struct review_line *line, struct instant fault)
 {
     bool is_by_hand = line->is_key || log_is_by_hand(line->text) || log_is_notification(line->text);
     bool is_start_up = line->severity == SEV_OK && instant_after(fault, line->when) > 0;
-    return is_by_hand || (line->is_main && !line->is_intended && line->topic != TOPIC_ROUTINE &&
-                          line->severity != SEV_INFO && !is_start_up);
+    return is_by_hand ||
+           (line->is_main && !line->is_intended && line->topic != TOPIC_ROUTINE &&
+            line->severity != SEV_INFO && !is_start_up && !log_is_problem_end(line->text));
 }
 
 /* The lead-in of an incident may repeat the last lines of the one before. */
@@ -214,7 +216,8 @@ static struct rows find_lines(const struct review *review, const struct review_i
     return all;
 }
 
-struct run_end {
+/* A row of the timeline that is no line of the log. */
+struct end_line {
     struct review_line line;
     char text[256];
 };
@@ -232,32 +235,54 @@ static bool has_end(const struct rows *all, const struct review_action *action)
     return false;
 }
 
-/* A failback may end long after the incident's last line, or after its limit of lines. */
-static void add_end(struct rows *all, const struct review_action *action, struct run_end *end)
+static void insert_end(struct rows *all, struct end_line *end, struct instant when)
 {
-    if (action->state != ACT_DONE || action->verb == NULL || has_end(all, action) ||
-        tally_add(&all->rows, &all->tally, sizeof(*all->rows), SIZE_MAX) == NULL) {
+    if (tally_add(&all->rows, &all->tally, sizeof(*all->rows), SIZE_MAX) == NULL) {
         return;
     }
-    (void)snprintf(end->text, sizeof(end->text), "%s by %s" LOG_RUN_DONE, action->verb,
-                   action->operator_name != NULL ? action->operator_name : "?");
-    end->line = (struct review_line){.when = action->end, .severity = SEV_OK, .text = end->text};
+    (void)text_drop_partial(end->text);
+    end->line = (struct review_line){.when = when, .severity = SEV_OK, .text = end->text};
     size_t at = all->tally.count - 1;
-    for (; at > 0 && instant_after(all->rows[at - 1].line->when, action->end) > 0; at--) {
+    for (; at > 0 && instant_after(all->rows[at - 1].line->when, when) > 0; at--) {
         all->rows[at] = all->rows[at - 1];
     }
     all->rows[at].line = &end->line;
+}
+
+/* A failback may end long after the incident's last line, or after its limit of lines. */
+static void add_run_end(struct rows *all, const struct review_action *action, struct end_line *end)
+{
+    if (action->state == ACT_DONE && action->verb != NULL && !has_end(all, action)) {
+        (void)snprintf(end->text, sizeof(end->text), "%s by %s" LOG_RUN_DONE, action->verb,
+                       action->operator_name != NULL ? action->operator_name : "?");
+        insert_end(all, end, action->end);
+    }
+}
+
+/* The log reports the end of a problem only after verdict.clear. One that got worse has not ended. */
+static void add_problem_end(struct rows *all, const struct review_problem *problem,
+                            struct end_line *end)
+{
+    if (is_set(problem->end) && !problem->has_got_worse && problem->text != NULL) {
+        (void)snprintf(end->text, sizeof(end->text), LOG_ENDED "%s", problem->text);
+        insert_end(all, end, problem->end);
+    }
 }
 
 void markdown_timeline(const struct review *review, const struct review_incident *incident,
                        struct strbuf *out)
 {
     struct rows all = find_lines(review, incident, true);
-    struct run_end *ends = calloc(review->action_tally.count + 1, sizeof(*ends));
-    for (size_t i = 0; ends != NULL && i < review->action_tally.count; i++) {
+    size_t runs = review->action_tally.count;
+    size_t problems = incident != NULL ? incident->problem_tally.count : 0;
+    struct end_line *ends = calloc(runs + problems + 1, sizeof(*ends));
+    for (size_t i = 0; ends != NULL && i < runs; i++) {
         if (review_is_of(&review->actions[i], incident)) {
-            add_end(&all, &review->actions[i], &ends[i]);
+            add_run_end(&all, &review->actions[i], &ends[i]);
         }
+    }
+    for (size_t i = 0; ends != NULL && i < problems; i++) {
+        add_problem_end(&all, &incident->problems[i], &ends[runs + i]);
     }
     strbuf_put(out, "## Timeline\n\n" OPEN_MARK
                     "pages, calls, messages and decisions that farshore did not see.\n\n");

@@ -64,8 +64,12 @@ void markdown_loss_summary(const struct review *review, const struct review_inci
     if (loss.is_final && lost.high == 0) {
         strbuf_put(out, loss.bare > 0 ? " **The streams that failed over lost no message.**"
                                       : " **No message was lost.**");
+    } else if (loss.is_final && loss.is_loss_unproven && lost.low == 0) {
+        strbuf_put(out,
+                   " **The reconcile found no message lost.** It cannot count messages that no "
+                   "copy has: see \"Net loss\".");
     } else if (loss.is_final) {
-        strbuf_put(out, " **The failover lost ");
+        STRBUF_PUT(out, " **The ", review_move_name(incident), " lost ");
         put_messages(out, lost);
         strbuf_put(out, ".**");
     } else {

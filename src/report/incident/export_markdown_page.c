@@ -9,9 +9,12 @@
 
 #include "farshore/base/array.h"
 #include "farshore/base/number.h"
+#include "farshore/base/text.h"
 #include "farshore/core/formats/outcome_counts.h"
 #include "farshore/core/formats/plan_phase.h"
 #include "farshore/core/plan/verb.h"
+
+#define SERVERS_NAMED 6
 
 /* ---- the summary ---- */
 
@@ -86,12 +89,38 @@ static void put_region(const struct review *review, const struct review_incident
     strbuf_printf(out, " (%s) was %s", name_of(&names_region_role, region->role),
                   name_of(&names_verdict, region->worst));
     if (failover != NULL) {
-        strbuf_put(out, failover->state == ACT_DONE ? ", and was failed over to "
-                                                    : ". The failover to ");
+        /* A failover may finish an evacuation whose region has died. */
+        bool is_evacuated =
+            review_is_evacuated(incident) && text_equal(failover->verb, incident->failover->verb);
+        if (failover->state == ACT_DONE) {
+            STRBUF_PUT(out, ", and was ", is_evacuated ? "evacuated" : "failed over", " to ");
+        } else {
+            STRBUF_PUT(out, ". The ", is_evacuated ? "evacuation" : "failover", " to ");
+        }
         markdown_code(out, failover->to != NULL ? failover->to : "?");
         strbuf_put(out, failover->state == ACT_DONE ? "" : " did not finish");
         put_left_out(review, incident, out);
     }
+}
+
+static void put_servers(const struct review_incident *incident, struct strbuf *out)
+{
+    size_t count = incident->server_tally.count;
+    for (size_t i = 0; i < count && i < SERVERS_NAMED; i++) {
+        const struct review_server *server = &incident->servers[i];
+        strbuf_put(out, i > 0        ? ", "
+                        : count == 1 ? " This server was down: "
+                                     : " These servers were down: ");
+        markdown_code(out, server->name != NULL ? server->name : "?");
+        if (is_set(server->last_reply)) {
+            strbuf_put(out, " from ");
+            markdown_clock(out, server->last_reply);
+        }
+    }
+    if (count > SERVERS_NAMED) {
+        strbuf_printf(out, " and %zu more", count - SERVERS_NAMED);
+    }
+    strbuf_put(out, count > 0 ? "." : "");
 }
 
 static void put_summary(const struct export_source *source, const struct review *review,
@@ -110,6 +139,7 @@ static void put_summary(const struct export_source *source, const struct review 
                         : ". The incident ended at ");
     markdown_clock(out, is_set(incident->end) ? incident->end : review->end);
     strbuf_put(out, ".");
+    put_servers(incident, out);
     if (!is_set(incident->end) && review->service.left_behind > 0) {
         strbuf_put(out, " These streams still accepted no writes: ");
         markdown_text(out, review->service.names);

@@ -23,9 +23,10 @@ struct reading {
 };
 
 /* The observer has no gaps, a wallboard may not see runs, and a run sees only a part. */
+static const char *const modes[] = {"observe", "live", "lab", "wall"};
+
 static int rank_mode(const char *mode)
 {
-    static const char *const modes[] = {"observe", "live", "lab", "wall"};
     size_t rank = 0;
     while (rank < ARRAY_COUNT(modes) && !text_equal(modes[rank], mode)) {
         rank++;
@@ -58,7 +59,10 @@ static void take_review(const struct export_source *source, const struct review 
         row->start_ns = wide_count(incident->fault.at_ns);
         row->end_ns = wide_count(row->is_open ? review->end.at_ns : incident->end.at_ns);
         row->recording_start_ns = review->begin.at_ns;
-        row->has_failover = incident->failover != NULL;
+        row->recording_end_ns = review->end.at_ns;
+        row->move = incident->failover != NULL ? review_move_name(incident) : NULL;
+        row->is_warning =
+            row->move == NULL && incident->lead != NULL && !incident->lead->is_failing;
         row->mode_rank = rank_mode(review->mode);
         review_print_title(incident, row->title);
         copy_name(row->problem, incident->lead != NULL ? incident->lead->kind : NULL);
@@ -95,26 +99,55 @@ static int compare_start(const void *left, const void *right)
                                       : strcmp(a->path, b->path);
 }
 
-/* A recording that has the failover comes first, and then one that has the start. */
+static bool is_late(const struct listed_incident *row)
+{
+    return row->start_ns <= row->recording_start_ns;
+}
+
+/* A recording that has the failover comes first, then one that is no command's, then one that has the start. */
 static int compare_knowledge(const void *left, const void *right)
 {
     const struct listed_incident *a = left, *b = right;
-    int is_a_late = a->start_ns <= a->recording_start_ns;
-    int is_b_late = b->start_ns <= b->recording_start_ns;
-    return a->has_failover != b->has_failover ? b->has_failover - a->has_failover
-           : a->mode_rank != b->mode_rank     ? a->mode_rank - b->mode_rank
-           : is_a_late != is_b_late           ? is_a_late - is_b_late
-                                              : compare_start(a, b);
+    const int commands = (int)ARRAY_COUNT(modes);
+    const int differences[] = {(b->move != NULL) - (a->move != NULL),
+                               (a->mode_rank == commands) - (b->mode_rank == commands),
+                               is_late(a) - is_late(b), a->mode_rank - b->mode_rank};
+    for (size_t i = 0; i < ARRAY_COUNT(differences); i++) {
+        if (differences[i] != 0) {
+            return differences[i];
+        }
+    }
+    return compare_start(a, b);
 }
 
+static bool overlaps(const struct listed_incident *a, const struct listed_incident *b)
+{
+    return !text_equal(a->path, b->path) && text_equal(a->deployment, b->deployment) &&
+           a->start_ns - b->end_ns <= SAME_NS && b->start_ns - a->end_ns <= SAME_NS;
+}
+
+/* Only warnings overlap other incidents. Two processes may name an outage differently. */
 static bool is_same(const struct listed_incident *a, const struct listed_incident *b)
 {
     bool has_same_subject = text_equal(a->problem, b->problem) &&
                             text_equal(a->subject, b->subject) &&
                             (a->problem[0] != '\0' || text_equal(a->region, b->region));
-    return !text_equal(a->path, b->path) && text_equal(a->deployment, b->deployment) &&
-           a->start_ns - b->end_ns <= SAME_NS && b->start_ns - a->end_ns <= SAME_NS &&
-           (has_same_subject || llabs(a->start_ns - b->start_ns) <= SAME_NS);
+    return overlaps(a, b) && (has_same_subject || (!a->is_warning && !b->is_warning) ||
+                              llabs(a->start_ns - b->start_ns) <= SAME_NS);
+}
+
+/* A process that starts during an incident names it after what is left. A longer recording has all of that. */
+static bool is_remainder(const struct listed_incident *row, const struct listed_incident *kept,
+                         size_t count)
+{
+    for (const struct listed_incident *other = kept; other < kept + count; other++) {
+        if (is_late(row) && overlaps(row, other) &&
+            other->recording_start_ns <= row->recording_start_ns &&
+            row->end_ns - other->recording_end_ns <= SAME_NS) {
+            return true;
+        }
+    }
+    return false;
 }
 
 void incident_list_finish(struct incident_list *list)
@@ -127,6 +160,9 @@ void incident_list_finish(struct incident_list *list)
     for (size_t i = 0; i < list->tally.count; i++) {
         const struct listed_incident *row = &list->rows[i];
         struct listed_incident *same = list->rows;
+        if (is_remainder(row, list->rows, kept)) {
+            continue;
+        }
         while (same < list->rows + kept && !is_same(same, row)) {
             same++;
         }
@@ -149,7 +185,10 @@ const struct listed_incident *incident_list_find(const struct incident_list *lis
         if (row->start_ns / NS_PER_S == at_ns / NS_PER_S) {
             return row;
         }
-        found = row->start_ns <= at_ns && at_ns <= row->end_ns ? row : found;
+        if (row->start_ns <= at_ns && at_ns <= row->end_ns &&
+            (found == NULL || found->is_warning || !row->is_warning)) {
+            found = row;
+        }
     }
     return found;
 }
@@ -168,8 +207,8 @@ void incident_list_text(const struct incident_list *list, struct strbuf *out)
         char lasted[STAGE_TEXT_BYTES];
         incident_print_time(lasted, row->end_ns - row->start_ns);
         markdown_date(out, (struct instant){.at_ns = row->start_ns});
-        strbuf_printf(out, " %10s  %s%s%s\n", lasted, row->title,
-                      row->has_failover ? ", failover" : "",
+        strbuf_printf(out, " %10s  %s%s%s%s\n", lasted, row->title, row->move != NULL ? ", " : "",
+                      row->move != NULL ? row->move : "",
                       row->is_open ? " (open when the recording ends)" : "");
     }
     if (list->tally.more > 0) {
@@ -193,7 +232,7 @@ void incident_list_json(const struct incident_list *list, struct strbuf *out)
         json_text(&json, "title", row->title);
         json_text(&json, "problem", text_unless_empty(row->problem));
         json_text(&json, "region", text_unless_empty(row->region));
-        json_bool(&json, "failover", row->has_failover);
+        json_bool(&json, "failover", row->move != NULL);
         json_text(&json, "recording", row->path);
         json_close(&json, '}');
     }

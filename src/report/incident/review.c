@@ -18,6 +18,7 @@
 #include "farshore/core/advice/chart.h"
 #include "farshore/core/formats/incident.h"
 #include "farshore/core/health/view_alarms.h"
+#include "farshore/core/problems/harms.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/ui/keymap.h"
@@ -139,7 +140,8 @@ void review_take_line(struct review *review, struct review_line line)
         return;
     }
     /* Lines about single objects or write probe routes would flood the timeline: full log only. */
-    line.is_main = line.topic < TOPIC_SERVER || line.topic > TOPIC_KUBERNETES;
+    line.is_main = line.topic < TOPIC_SERVER || line.topic > TOPIC_KUBERNETES ||
+                   (line.topic == TOPIC_SERVER_STATE && line.severity == SEV_CRIT);
     if (review->watch->open == NULL) {
         keep_calm_line(review, line);
         return;
@@ -412,6 +414,22 @@ void review_follow_harm(struct review *review, const struct model *model,
     }
 }
 
+/* The event that ends a failure waits for verdict.clear, which is longer than the calm between two incidents. */
+static void follow_failures(struct watch *watch, const struct model *model)
+{
+    int64_t age_ns = harms_failure_age_ns(model);
+    if (age_ns < 0 || watch->is_failing == (age_ns <= INCIDENT_APART_NS)) {
+        return;
+    }
+    watch->is_failing = !watch->is_failing;
+    watch->calm = (struct instant){0};
+    if (is_calm(watch)) {
+        struct instant since = is_set(watch->open->well) ? watch->open->well : watch->open->begin;
+        struct instant failed = instant_before(instant_of(model), age_ns);
+        watch->calm = instant_after(since, failed) > 0 ? since : failed;
+    }
+}
+
 static void take_region(struct review *review, const struct model *model, size_t index,
                         enum verdict verdict, struct instant since, bool is_reported)
 {
@@ -564,6 +582,12 @@ void review_take(struct review *review, const struct model *model, const struct 
     }
     if (event->type == EVT_TICK && instant_after(now, review->refolded) >= NS_PER_S) {
         refold(review, model);
+        if (watch->open != NULL) {
+            follow_failures(watch, model);
+        }
+        if (watch->open != NULL && !is_set(watch->calm)) {
+            review_take_servers(watch->open, model);
+        }
     }
     if (event->type == EVT_LOCK) {
         take_lock(review, model);
@@ -653,6 +677,10 @@ static void free_incident(struct review_incident *incident)
         free(incident->changes[i].inputs);
     }
     free(incident->changes);
+    for (size_t i = 0; i < incident->server_tally.count; i++) {
+        free(incident->servers[i].name);
+    }
+    free(incident->servers);
     free_lines(incident->lines, incident->line_tally.count);
     review_kube_free(incident->kube_begin);
     review_kube_free(incident->kube_end);

@@ -41,7 +41,7 @@ struct watch {
     struct review_incident *open; /* NULL if no incident is open */
     struct instant strays;        /* last check for split-brain writes */
     struct instant calm;          /* since when all is well again */
-    bool is_failing;              /* evt_harm.is_any_failing */
+    bool is_failing; /* evt_harm.is_any_failing, unless those harms are only clearing */
     bool is_unhealthy[REVIEW_REGIONS];
     bool was_alive[REVIEW_REGIONS]; /* according to a verdict */
     uint64_t lines;                 /* model_lines() already copied */
@@ -168,6 +168,8 @@ void watch_names(struct watch *watch, const struct model *model, const struct ev
  * the verdict comes from the index and the model is of a different time. */
 void review_take_region(struct watch *watch, const struct model *model, size_t index,
                         enum verdict verdict, struct instant since, bool is_reported);
+/* Note the servers that are down now. */
+void review_take_servers(struct review_incident *incident, const struct model *model);
 /* True if the verdict implies a sign of life. */
 bool review_is_life(enum verdict verdict);
 /* Choose the worst affected region, which determines the fault time. */

@@ -46,6 +46,8 @@ static void add_loss(struct review_loss **rows, struct tally *tally, const struc
                                  .origin_region = copy_text(mirror->origin_region),
                                  .is_known = mirror->loss.is_known && !mirror->is_unprotected,
                                  .is_rpo_at_least = mirror->loss.is_rpo_at_least,
+                                 .lacks_older = mirror->loss.missing.high > 0 ||
+                                                mirror->origin_break >= ORIGIN_THROWN_BACK,
                                  .low = mirror->loss.low,
                                  .high = mirror->loss.high,
                                  .unseen = mirror->loss.unseen,

@@ -4,7 +4,8 @@
  * Why:   a failover can only estimate what it leaves behind. Beside a reconcile's exact count, that estimate
  *        reads as a loss that never happened.
  * How:   the estimate counts until a reconcile has read the streams, and its counts then replace it. What
- *        the failover reported as lost stays, because a reconcile cannot count what no copy has.
+ *        the failover reported as lost stays unless the gates' folders were read, because a reconcile cannot
+ *        count what no copy has.
  * Rules: each figure is a range that contains the truth, and a caveat says why it is not one number.
  * See:   core/formats/outcome_counts.h; docs/tasks/review.md "The net loss"; tests/unit/report/incident/test_net_loss.c
  */
@@ -66,7 +67,19 @@ struct estimate {
     size_t runs;
     bool is_split; /* every run has an outcome; otherwise `stranded` includes what is lost */
     bool has_finished;
+    bool
+        is_only_tail; /* the mirrors lacked nothing but the newest messages, which a reconcile reads */
 };
+
+static bool lacks_only_tail(const struct failover_loss *sampled)
+{
+    for (size_t i = 0; i < sampled->tally.count; i++) {
+        if (sampled->rows[i].lacks_older) {
+            return false;
+        }
+    }
+    return sampled->tally.count > 0;
+}
 
 static int64_t count_promotions(const struct review_action *action)
 {
@@ -133,6 +146,7 @@ static struct estimate read_estimate(const struct review_incident *incident,
         int64_t strays = wide_count(incident->strays[i].strays);
         message_range_add(&estimate.stranded, strays, strays);
     }
+    estimate.is_only_tail = lacks_only_tail(sampled);
     return estimate;
 }
 
@@ -184,6 +198,7 @@ static void add_remainders(const struct recovery_run *run, bool is_last, struct 
 /* The streams that reconciles have covered, and those of them that had a source to read. */
 struct coverage {
     int64_t covered, read;
+    int64_t imported; /* those that were read from the gates' folders */
     bool has_copies, is_retired;
 };
 
@@ -193,6 +208,7 @@ static struct coverage add_reconciles(const struct review_recovery *recovery, st
     size_t last = 0;
     for (size_t i = 0; i < recovery->tally.count; i++) {
         coverage.read += recovery->streams[i].is_read ? 1 : 0;
+        coverage.imported += recovery->streams[i].is_imported ? 1 : 0;
     }
     for (size_t i = 0; i < recovery->run_count; i++) {
         last = recovery->runs[i].has_copies ? i : last;
@@ -248,6 +264,10 @@ static void add_estimate(struct estimate estimate, const struct coverage *covera
     }
     if (is_all_read && !out->has[LOSS_NOT_FOUND]) {
         estimate.lost.low = 0; /* files that the failover did not know of may have had them */
+        if (estimate.is_only_tail && coverage->imported >= out->streams) {
+            estimate.lost.high = 0;
+        }
+        out->is_loss_unproven = estimate.lost.high != 0;
     }
     out->has[LOSS_NO_COPY] = estimate.lost.high != 0;
     parts[NET_LOST] = larger(parts[NET_LOST], estimate.lost);

@@ -42,9 +42,10 @@ extern const struct name_table names_loss_caveat; /* "no_reconcile" */
 struct net_loss {
     struct message_range parts[NET_PARTS];
     bool has[LOSS_CAVEATS];
-    bool is_final;                 /* no message waits for a reconcile */
-    int64_t streams, unread;       /* that were failed over; of those, that no run has reconciled */
-    int64_t bare;                  /* streams without a mirror, which no figure includes */
+    bool is_final;           /* no message waits for a reconcile */
+    bool is_loss_unproven;   /* a reconcile found no loss, and only the estimate allows for one */
+    int64_t streams, unread; /* that were failed over; of those, that no run has reconciled */
+    int64_t bare;            /* streams without a mirror, which no figure includes */
     struct message_range estimate; /* of NET_STRANDED, by the failover */
     struct message_range saved;    /* of NET_WAITING: refused or conflicting */
 };

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/plan/verb.h"
 #include "farshore/core/problems/harms.h"
 #include "review_impl.h"
 
@@ -52,11 +53,15 @@ void review_take_harm(struct review *review, const struct model *model, const st
                       struct instant now)
 {
     struct review_problem *known = find_open(review, harm);
+    struct evt_harm change = *harm;
+    /* A failure that goes on as a warning has ended, and is no new trouble. */
+    change.is_over = harm->is_over || (known != NULL && known->is_failing && !harm->is_failing);
     if (known != NULL) { /* it is over, or goes on as a worse one */
-        known->end = instant_before(now, harm->is_over ? harm->age_ns : 0);
+        known->end = instant_before(now, change.is_over ? harm->age_ns : 0);
+        known->has_got_worse = !change.is_over;
     }
-    review_follow_harm(review, model, harm, now);
-    if (!harm->is_over && review->watch->open != NULL) {
+    review_follow_harm(review, model, &change, now);
+    if (!change.is_over && review->watch->open != NULL) {
         add_problem(review->watch->open, harm, now);
     }
 }
@@ -75,19 +80,33 @@ void review_take_present_harms(struct review *review, const struct model *model)
     review_follow_harm(review, model, &harm, instant_of(model));
 }
 
-/* The earliest failure, or else the earliest warning. With only_movable, as harms_before_death(). */
-static const struct review_problem *first_problem(const struct review_incident *incident,
-                                                  bool only_movable)
+/* The earliest failure, or else the earliest warning. */
+static const struct review_problem *first_problem(const struct review_incident *incident)
 {
     const struct review_problem *first = NULL;
     for (size_t i = 0; i < incident->problem_tally.count; i++) {
         const struct review_problem *row = &incident->problems[i];
-        if (only_movable && (!row->is_failing || row->moving_helps == TRI_NO)) {
-            continue;
-        }
         if (first == NULL || row->is_failing > first->is_failing ||
             (row->is_failing == first->is_failing && instant_after(first->start, row->start) > 0)) {
             first = row;
+        }
+    }
+    return first;
+}
+
+/* The first of the failures that led up to the region's death or evacuation, as in harms_before_death(). */
+static const struct review_problem *first_of_outage(const struct review_incident *incident)
+{
+    const struct review_problem *first = NULL;
+    bool is_alive = incident->basis == FAULT_UNHEALTHY && incident->failover != NULL;
+    struct instant began = is_alive ? incident->failover->begin : incident->fault;
+    for (size_t i = incident->problem_tally.count; i-- > 0;) {
+        const struct review_problem *row = &incident->problems[i];
+        if (row->is_failing && row->moving_helps != TRI_NO &&
+            instant_after(began, row->start) > 0 &&
+            (!is_set(row->end) || instant_after(began, row->end) <= HARMS_UNBROKEN_NS)) {
+            first = row;
+            began = row->start;
         }
     }
     return first;
@@ -99,14 +118,15 @@ static void settle_start(struct review_incident *incident)
         incident->region_count > 0 &&
         (incident->failover != NULL ||
          verdict_rank(incident->regions[incident->main].worst) > verdict_rank(VERDICT_DEGRADED));
-    const struct review_problem *first = first_problem(incident, is_outage);
+    const struct review_problem *first =
+        is_outage ? first_of_outage(incident) : first_problem(incident);
     if (first == NULL) {
         return;
     }
     int64_t later_ns = instant_after(first->start, incident->fault);
     incident->lead = is_outage ? NULL : first;
     if (incident->region_count == 0 || later_ns < 0 ||
-        (!is_outage && first->is_failing && later_ns > SAME_FAULT_NS)) {
+        (first->is_failing && later_ns > SAME_FAULT_NS)) {
         incident->fault = first->start;
         incident->basis = FAULT_HARM;
     }
@@ -142,8 +162,19 @@ void review_settle_problems(struct review *review)
 
 bool review_has_failure(const struct review_incident *incident)
 {
-    const struct review_problem *first = first_problem(incident, false);
+    const struct review_problem *first = first_problem(incident);
     return first != NULL && first->is_failing;
+}
+
+bool review_is_evacuated(const struct review_incident *incident)
+{
+    return incident->failover != NULL &&
+           text_equal(incident->failover->verb, name_of(&names_plan_verb, VERB_EVACUATE));
+}
+
+const char *review_move_name(const struct review_incident *incident)
+{
+    return review_is_evacuated(incident) ? "evacuation" : "failover";
 }
 
 void review_print_title(const struct review_incident *incident, char out[REVIEW_TITLE_BYTES])

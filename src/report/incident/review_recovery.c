@@ -147,6 +147,7 @@ static int64_t take_step(struct review_recovery *recovery, struct recovery_run *
     add_to_stream(recovery, row, &counts, text);
     if (step->state == ACT_STEP_DONE) {
         note_remainders(run, row, &counts);
+        row->is_imported = row->is_imported || class.phase == PHASE_IMPORT;
     }
     return is_erase ? counts.copied : -1;
 }

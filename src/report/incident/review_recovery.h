@@ -32,6 +32,7 @@ struct recovered_stream {
     bool is_uncounted;     /* a step has no count, so `copied` is a lower bound */
     bool is_short;         /* its last step says that messages are still missing */
     bool is_read;          /* a step is done */
+    bool is_imported;      /* one of them read the gates' folders */
     const char *result;    /* of its last step that had something to say; borrowed */
     struct recovery_run *left_by[REMAINDERS]; /* NULL: nothing is left */
     struct {

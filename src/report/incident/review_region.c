@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/text.h"
 #include "farshore/core/health/witness.h"
 #include "review_impl.h"
 
@@ -132,6 +133,35 @@ void review_take_region(struct watch *watch, const struct model *model, size_t i
         find_fault(watch, row, now);
         if (!is_reported) {
             review_take_losses(watch->open, model, region.name, verdict);
+        }
+    }
+}
+
+static bool has_server(const struct review_incident *incident, const char *name)
+{
+    for (size_t i = 0; i < incident->server_tally.count; i++) {
+        if (text_equal(incident->servers[i].name, name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+void review_take_servers(struct review_incident *incident, const struct model *model)
+{
+    for (size_t i = 0; i < view_servers(model); i++) {
+        struct server_view server;
+        view_server(model, i, &server);
+        if ((server.state != SERVER_DOWN && server.state != SERVER_GONE) ||
+            has_server(incident, server.name)) {
+            continue;
+        }
+        struct review_server *row =
+            tally_add(&incident->servers, &incident->server_tally, sizeof(*row), SIZE_MAX);
+        if (row != NULL) {
+            row->name = copy_text(server.name);
+            row->last_reply = server.age_ns >= 0 ? instant_before(instant_of(model), server.age_ns)
+                                                 : (struct instant){0};
         }
     }
 }

@@ -357,11 +357,17 @@ static void set_stage_time(const struct chart_outage *outage, enum stage stage,
     const struct stage_view *view = &outage->view.stages[stage];
     const char *name = incident_stage_name(&outage->view, stage);
 
-    *out = (struct review_time){.id = name, .words = name, .after = "-"};
+    *out = (struct review_time){
+        .id = stage == STAGE_FAILED_OVER ? "failover" : name, .words = name, .after = "-"};
     text_copy(out->how, sizeof(out->how),
               view->after_ns >= 0 ? meanings[stage]
               : view->has_loss    ? "done, with loss"
                                   : reasons[view->state]);
+    if (outage->view.is_evacuation && view->after_ns >= 0 && stage <= STAGE_FAILED_OVER) {
+        text_copy(out->how, sizeof(out->how),
+                  stage == STAGE_DETECTED ? "farshore reported the outage"
+                                          : "the evacuation to the other region was complete");
+    }
     add_left_out(&outage->view, stage, out);
     if (view->after_ns >= 0) {
         out->when = (struct instant){wide_add(outage->began_ns, view->after_ns),

@@ -19,7 +19,7 @@ struct evt_problem {
     bool is_total, spares_pager;
 };
 
-/* A problem has begun to do lasting harm, has got worse, or is over. See core/problems/harms.h. */
+/* A problem has begun to do lasting harm, has got worse or milder, or is over. See core/problems/harms.h. */
 struct evt_harm {
     const char *kind, *subject, *text, *cause, *hurts, *region;
     int64_t age_ns; /* of that change */

@@ -14,6 +14,7 @@
 #define LOG_MARK "mark"
 #define LOG_LAB_FAULT "lab fault "
 #define LOG_NOTIFIED "notified"
+#define LOG_ENDED "ended: "
 #define LOG_RUN_DONE " is DONE"
 
 static inline bool log_is_mark(const char *line)
@@ -30,6 +31,11 @@ static inline bool log_is_by_hand(const char *line)
 static inline bool log_is_notification(const char *line)
 {
     return strncmp(line, LOG_NOTIFIED ":", strlen(LOG_NOTIFIED ":")) == 0;
+}
+
+static inline bool log_is_problem_end(const char *line)
+{
+    return strncmp(line, LOG_ENDED, strlen(LOG_ENDED)) == 0;
 }
 
 static inline bool log_is_run_done(const char *line)

@@ -2,7 +2,7 @@
  * harms.h - the problems that have done lasting harm, as a recording has them.
  *
  * A replay computes the list of problems again, by its own version's rules. So the session also posts an
- * EVT_HARM when such a problem begins, gets worse and ends. Incidents, their clocks and the index of a
+ * EVT_HARM when such a problem begins, gets worse or milder, and ends. Incidents, their clocks and the index of a
  * recording are made of these events and the verdicts.
  *
  * See: docs/reference/formats.md "Incidents"; tests/unit/report/incident/test_review_problems.c
@@ -13,11 +13,17 @@
 #include "farshore/core/events/event.h"
 #include "farshore/core/model/model.h"
 
+/* Problems that follow each other this closely are one failure. It covers the time to find the second. */
+#define HARMS_UNBROKEN_NS (15 * INT64_C(1000000000))
+
 /* Emit an event for each difference from the list of problems. `out` must apply it before it returns. */
 void harms_emit(const struct model *model, const struct event_sink *out);
 
 /* Note which harms are still there, after the sweep of the problems. */
 void harms_sweep(struct model *model);
+
+/* For how long no harm that is still open has made applications fail; -1 if none ever did. */
+int64_t harms_failure_age_ns(const struct model *model);
 
 /* The next harm from *at on that has not ended; false if there is none. Texts are borrowed. */
 bool harms_next(const struct model *model, size_t *at, struct evt_harm *out);

@@ -223,6 +223,45 @@ static void what_the_failover_lost_stays_lost(void **state)
     expect("12-39 = 9 + 0 + 0 + 3-30; no_copy");
 }
 
+static void fail_over_and_find_no_loss(const char *first, const char *second)
+{
+    fail_over("2 streams failed over, 0-1 messages stranded in rg1, 0-993 messages lost");
+    DONE("reconcile", "2 streams reconciled, 11 messages recovered, 0 lost", first, second);
+}
+
+static void the_folders_of_all_streams_disprove_the_estimated_loss(void **state)
+{
+    (void)state;
+    fail_over_and_find_no_loss("import.A", "import.B");
+    expect("11 = 11 + 0 + 0 + 0");
+    expect_text("**No message was lost.**");
+}
+
+static void but_not_that_of_messages_which_the_mirror_had_skipped(void **state)
+{
+    (void)state;
+    fail_over_and_find_no_loss("import.A", "import.B");
+    story.review.incidents->failover_loss.rows->lacks_older = true;
+    expect("11-1,004 = 11 + 0 + 0 + 0-993; no_copy");
+}
+
+static void a_tail_mirror_may_have_ended_before_its_origin(void **state)
+{
+    (void)state;
+    fail_over_and_find_no_loss("import.A", "copy.B");
+    expect("11-1,004 = 11 + 0 + 0 + 0-993; no_copy");
+    expect_text("**The reconcile found no message lost.** It cannot count");
+}
+
+static void an_evacuation_is_called_so(void **state)
+{
+    (void)state;
+    DONE("evacuate", "2 streams evacuated, 3 messages lost", "promote.A", "promote.B");
+    expect("3 = 0 + 0 + 0 + 3; no_copy");
+    expect_text(", and was evacuated to `rg2`");
+    expect_text("**The evacuation lost 3 messages.**");
+}
+
 static void leave_folders_unread(void)
 {
     fail_over(FAILED_OVER);
@@ -387,6 +426,10 @@ int main(void)
         TEST(reconciles_of_different_streams_add_up),
         TEST(a_loss_that_the_failback_repeats_counts_once),
         TEST(what_the_failover_lost_stays_lost),
+        TEST(the_folders_of_all_streams_disprove_the_estimated_loss),
+        TEST(but_not_that_of_messages_which_the_mirror_had_skipped),
+        TEST(a_tail_mirror_may_have_ended_before_its_origin),
+        TEST(an_evacuation_is_called_so),
         TEST(unread_folders_are_not_a_loss),
         TEST(a_second_reconcile_counts_no_message_twice),
         TEST(a_retired_region_loses_what_waited),

@@ -3,11 +3,14 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "core/model/model_impl.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/problems/harms.h"
+#include "farshore/core/problems/problem.h"
 #include "farshore/report/incident_list.h"
 #include "report/incident/review_times.h"
 #include "support/report/story.h"
@@ -155,6 +158,84 @@ static void the_next_failure_is_another_incident(void **state)
     (void)finish(2);
 }
 
+/* The observer's heartbeats have this problem for so long, or none with SEV_OK. */
+static void share(int seconds, const char *kind, enum severity severity)
+{
+    const struct evt_problem problem = {.kind = kind,
+                                        .subject = "x",
+                                        .text = kind,
+                                        .brief = kind,
+                                        .region = "rg1",
+                                        .severity = severity,
+                                        .harms = HARMS_SERVICE};
+    story.world.model->clear_ns = 120 * NS_PER_S;
+    for (int i = 0; i < seconds; i++) {
+        world_put(&story.world, (struct event){.type = EVT_OBSERVER, .u.observer.host = "o"});
+        world_put(&story.world, (struct event){.type = EVT_PROBLEM, .u.problem = problem});
+        watch(1, false);
+    }
+}
+
+static void a_failure_that_is_only_clearing_does_not_swallow_an_outage(void **state)
+{
+    char row[128], clock[DURATION_TEXT_BYTES], offset[DURATION_TEXT_BYTES];
+    (void)state;
+    int64_t full_at_ns = story.world.at_ns;
+    share(30, "stream-full", SEV_CRIT);
+    share(60, "stream-full", SEV_OK);
+    int64_t died_at_ns = story.world.at_ns;
+    story_kill(&story);
+    share(100, "stream-full", SEV_OK);
+    assert_near(finish(2)->fault, died_at_ns);
+    assert_post_mortem_has("These servers were down: `rg1-n1` from ");
+    assert_post_mortem_has("| server rg1-n1 STALE -> DOWN");
+
+    const struct review_incident *full = story.review.incidents;
+    assert_near(full->fault, full_at_ns);
+    assert_near(full->end, full_at_ns + 30 * NS_PER_S);
+    review_choose(&story.review, full_at_ns);
+    (void)time_print_clock(clock, full->problems->end.at_ns);
+    (void)snprintf(row, sizeof(row), "| %s | %s | OK | ended: stream-full |", clock,
+                   offset_text(offset, full->end.mono_ns - full->fault.mono_ns));
+    assert_post_mortem_has(row);
+}
+
+static void a_failure_that_returns_is_the_same_incident(void **state)
+{
+    (void)state;
+    int64_t began_at_ns = story.world.at_ns;
+    share(10, "stream-full", SEV_CRIT);
+    share(60, "stream-full", SEV_OK);
+    share(700, "stream-full", SEV_CRIT);
+    share(130, "stream-full", SEV_OK);
+    assert_near(finish(1)->end, began_at_ns + 770 * NS_PER_S);
+}
+
+static void a_failure_that_goes_on_as_a_warning_joins_no_later_ones(void **state)
+{
+    (void)state;
+    int64_t slow_at_ns = story.world.at_ns;
+    share(20, "server-slow", SEV_CRIT);
+    share(200, "server-slow", SEV_WARN);
+    int64_t died_at_ns = story.world.at_ns;
+    story_kill(&story);
+    share(20, "server-slow", SEV_WARN);
+    assert_near(finish(2)->fault, died_at_ns);
+    assert_near(story.review.incidents->end, slow_at_ns + 20 * NS_PER_S);
+    assert_int_equal(story.review.incidents->problem_tally.count, 1);
+}
+
+static void a_failure_that_ended_before_the_death_does_not_date_the_outage(void **state)
+{
+    (void)state;
+    share(60, "server-slow", SEV_CRIT);
+    share(22, "server-slow", SEV_OK);
+    int64_t died_at_ns = story.world.at_ns;
+    story_kill(&story);
+    share(130, "server-slow", SEV_OK);
+    assert_near(finish(1)->fault, died_at_ns);
+}
+
 /* How long before its region's death the incident's clocks start. */
 static int64_t lead_s(enum tri moving_helps, int recovered_s)
 {
@@ -228,6 +309,35 @@ static void the_list_has_each_incident_once_from_the_best_recording(void **state
     assert_null(incident_list_find(&list, 500 * NS_PER_S));
 }
 
+#define SPAN(start, end) .start_ns = (start)*NS_PER_S, .end_ns = (end)*NS_PER_S
+#define RECORDED(start, end)                                                                       \
+    .recording_start_ns = (start)*NS_PER_S, .recording_end_ns = (end)*NS_PER_S
+
+static void recordings_that_begin_during_an_outage_add_no_incident(void **state)
+{
+    static struct listed_incident rows[] = {
+        {SPAN(30, 400), RECORDED(397, 400), .path = "run", .mode_rank = 4, .is_open = true,
+         .problem = "mirrors", .move = "evacuation"},
+        {SPAN(350, 500), RECORDED(350, 900), .path = "observe", .problem = "peers",
+         .is_warning = true},
+        {SPAN(100, 500), RECORDED(0, 900), .path = "live", .mode_rank = 1, .move = "evacuation"},
+        {SPAN(200, 900), RECORDED(0, 900), .path = "live", .mode_rank = 1, .problem = "no-worker",
+         .is_warning = true},
+    };
+    struct incident_list list = {rows, {.count = 4}};
+    struct strbuf text;
+    (void)state;
+    incident_list_finish(&list);
+    assert_int_equal(list.tally.count, 2);
+    assert_string_equal(rows[0].path, "live");
+    assert_ptr_equal(incident_list_find(&list, 398 * NS_PER_S), &rows[0]);
+    assert_ptr_equal(incident_list_find(&list, 600 * NS_PER_S), &rows[1]);
+    strbuf_init(&text, alloc_heap());
+    incident_list_text(&list, &text);
+    assert_non_null(strstr(text.text, "6:40  , evacuation\n"));
+    strbuf_destroy(&text);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -237,6 +347,11 @@ int main(void)
         TEST(a_lasting_warning_does_not_swallow_a_later_outage),
         TEST(a_failure_counts_from_its_start_and_can_miss_the_objective),
         TEST(the_next_failure_is_another_incident),
+        TEST(a_failure_that_is_only_clearing_does_not_swallow_an_outage),
+        TEST(a_failure_that_returns_is_the_same_incident),
+        TEST(a_failure_that_goes_on_as_a_warning_joins_no_later_ones),
+        TEST(a_failure_that_ended_before_the_death_does_not_date_the_outage),
+        cmocka_unit_test(recordings_that_begin_during_an_outage_add_no_incident),
         TEST(an_outage_starts_with_the_failures_before_the_death),
         TEST(but_not_with_those_that_a_move_would_not_end),
         TEST(nor_with_those_that_had_ended),
