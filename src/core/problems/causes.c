@@ -44,8 +44,15 @@ const char *cause_server_limit(const struct fill_view *fill)
 
 void cause_print_filler(struct problem *problem, struct filler_view filler)
 {
-    if (filler.stream != NULL) {
-        PROBLEM_PRINT(problem->title, "%s, %d %% in %s", problem->text, filler.pct, filler.stream);
+    if (filler.stream == NULL) {
+        return;
+    }
+    PROBLEM_PRINT(problem->title, "%s, %d %% in %s%s", problem->text, filler.pct, filler.stream,
+                  filler.mirror_pct > 0 ? " and its mirror" : "");
+    if (filler.mirror_pct > 0) {
+        PROBLEM_PRINT(problem->cause, "Stream %s takes %d %% of that storage, and its mirror %d %%",
+                      filler.stream, filler.pct - filler.mirror_pct, filler.mirror_pct);
+    } else {
         PROBLEM_PRINT(problem->cause, "Stream %s takes %d %% of that storage", filler.stream,
                       filler.pct);
     }
@@ -79,6 +86,18 @@ struct stream_set stream_set_of(const struct model *model, enum stream_writes st
         }
     }
     return set;
+}
+
+bool cause_stops_all_writes(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        enum stream_writes state = view_stream_writes(model, i).state;
+        if ((state == WRITES_OK || state == WRITES_SLOW || state == WRITES_UNKNOWN) &&
+            !coverage_is_own(model->streams[i].stream)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 void cause_print_hurt(struct problem *problem, struct stream_set set, const char *of_one,

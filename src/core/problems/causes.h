@@ -37,6 +37,8 @@ void stream_set_add(struct stream_set *set, const struct stream_row *row);
 /* The streams that are in this state, of one account or, with NULL, of all. */
 struct stream_set stream_set_of(const struct model *model, enum stream_writes state,
                                 const char *account);
+/* For problem.is_total: is every stream of the applications known to refuse writes? */
+bool cause_stops_all_writes(const struct model *model);
 
 /* "ORDERS refuses writes" or "5 streams refuse writes", which fits the headline; nothing for an empty set. */
 void cause_print_hurt(struct problem *problem, struct stream_set set, const char *of_one,

@@ -18,6 +18,7 @@ static void find(const struct model *model, struct problem_search *search)
         PROBLEM_PRINT(problem->text, "account %s is full: %s", view.account, FILL_TEXT(&view.fill));
         cause_print_filler(problem, view_account_filler(model, &view));
         cause_print_hurt(problem, refused, "refuses writes", "refuse writes");
+        problem->is_total = cause_stops_all_writes(model);
         PROBLEM_PRINT(problem->remedy, "Raise the storage limit of account %s", view.account);
     }
 }

@@ -25,6 +25,7 @@ static void find(const struct model *model, struct problem_search *search)
     const struct stream_set refused = stream_set_of(model, WRITES_SERVER_FULL, NULL);
     struct problem *problem = problem_add(search, refused.count > 0 ? SEV_CRIT : SEV_WARN, NULL);
     problem->harms = refused.count > 0 ? HARMS_SERVICE : HARMS_PROTECTION;
+    problem->is_total = refused.count > 0 && cause_stops_all_writes(model);
     PROBLEM_PRINT(problem->brief, "FULL %s", first->name);
     if (count == 1) {
         PROBLEM_PRINT(problem->text, "server %s is full: %s", first->name, FILL_TEXT(&fill));

@@ -19,6 +19,7 @@ static void describe(const struct model *model, uint32_t index, struct problem *
     problem->for_ns = row->last_ts_ns > 0 ? wide_minus(model->at_ns, row->last_ts_ns) : 0;
     PROBLEM_PRINT(problem->text, "stream %s is full: %s", row->stream, FILL_TEXT(&fill));
     PROBLEM_PRINT(problem->hurts, "Writes are refused");
+    problem->is_total = cause_stops_all_writes(model);
     if (!row->traits.drops_consumed || reader.trouble == READER_OK) {
         PROBLEM_PRINT(problem->cause, "It has reached its %s, and has discard: new", limit);
         cause_print_raise(problem, row, limit);

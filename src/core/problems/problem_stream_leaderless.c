@@ -6,13 +6,6 @@
 #include "core/health/stream_alarms.h"
 #include "core/health/stream_quorum.h"
 
-static bool may_any_accept_writes(const struct model *model)
-{
-    return stream_set_of(model, WRITES_OK, NULL).count > 0 ||
-           stream_set_of(model, WRITES_SLOW, NULL).count > 0 ||
-           stream_set_of(model, WRITES_UNKNOWN, NULL).count > 0;
-}
-
 static void describe(const struct model *model, struct stream_set set, struct problem *problem)
 {
     const struct stream_row *row = set.busiest;
@@ -26,7 +19,7 @@ static void describe(const struct model *model, struct stream_set set, struct pr
                       problem->region);
     }
     cause_print_hurt(problem, set, "accepts no writes", "accept no writes");
-    problem->is_total = !may_any_accept_writes(model);
+    problem->is_total = cause_stops_all_writes(model);
     if (at != ROW_NONE && stream_has_working_mirror(model, row)) {
         problem->moving_helps = TRI_YES;
     }

@@ -150,10 +150,11 @@ static void weigh(struct largest *largest, const struct stream_row *row, int64_t
 static struct filler_view filler_of(const struct largest *largest)
 {
     const struct stream_row *row = largest->row;
-    return row == NULL
-               ? (struct filler_view){0}
-               : (struct filler_view){row->account, row->stream,
-                                      (int)wide_scale(largest->bytes, 100, largest->total_bytes)};
+    return row == NULL ? (struct filler_view){0}
+                       : (struct filler_view){
+                             .account = row->account,
+                             .stream = row->stream,
+                             .pct = (int)wide_scale(largest->bytes, 100, largest->total_bytes)};
 }
 
 static int64_t bytes_in_account(const struct stream_row *row,
@@ -182,7 +183,12 @@ struct filler_view view_account_filler(const struct model *model,
         }
         weigh(&largest, row, bytes);
     }
-    return filler_of(&largest);
+    struct filler_view filler = filler_of(&largest);
+    if (largest.row != NULL) {
+        int64_t own = bytes_in_account(largest.row, account);
+        filler.mirror_pct = filler.pct - (int)wide_scale(own, 100, largest.total_bytes);
+    }
+    return filler;
 }
 
 struct filler_view view_server_filler(const struct model *model, const char *server)

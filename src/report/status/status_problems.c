@@ -2,6 +2,7 @@
  * status_problems.c - the list of problems in `status`: JSON, a table, a metric and the exit code.
  */
 #include "farshore/base/duration.h"
+#include "farshore/core/problems/problem_list.h"
 #include "section.h"
 
 static const char *severity_name(const struct problem *problem)
@@ -102,11 +103,16 @@ void status_raise_problem(struct judgement *out, const struct problem *problem)
     }
 }
 
-/* A script also gets effects and blips, because a single sample cannot tell what will last. */
+/*
+ * A script also gets effects and blips, because a single sample cannot tell what will last. But what is full is
+ * not also nearly full.
+ */
 bool status_counts_problem(const struct problem_list *list, size_t index)
 {
     const struct problem *problem = &list->at[index];
-    return !problem->kind->has_own_exit_code &&
+    bool is_outdone = problem->kind == &problem_storage_low && problem->hidden_by != NULL &&
+                      problem->hidden_by != &problem_region;
+    return !problem->kind->has_own_exit_code && !is_outdone &&
            (index < list->shown ||
             (!problem->is_clearing && problem->for_ns >= problem->kind->lasting_ns));
 }

@@ -249,24 +249,41 @@ static void add_at_risk(const struct top_facts *facts, struct headline *out)
     }
 }
 
+/* Who is hurt, and whether to move, outlast the first problem's figures. Those are also in the next lines. */
+static void add_harm(const struct problem *problem, struct headline *out)
+{
+    bool is_futile = problem->moving_helps == TRI_NO;
+    char clock[DURATION_TEXT_BYTES];
+
+    if (problem->hurts[0] != '\0') {
+        (void)duration_print_clock(clock, problem->for_ns);
+        (void)add(out, SEV_OK, is_futile ? RANK_LOSS : RANK_SIGNALS, "%s for %s", problem->hurts,
+                  clock);
+    }
+    if (!is_futile) {
+        return;
+    }
+    (void)add(out, SEV_OK, RANK_LOSS, "moving will not help");
+    int rest_cols = segments_cols(out->parts + 1, out->count - 1, GAP_LEAST, false);
+    if ((int)strlen(problem->text) + GAP_LEAST + rest_cols < out->area->cols - 1) {
+        segment_set_brief(&out->parts[0], RANK_OTHER, problem->text);
+    }
+}
+
 /* The first part is shortened last, and then never dropped. */
 static void add_problem(const struct problem *problem, struct headline *out)
 {
     bool is_first = out->count == 0;
     bool is_urgent = problem->severity == SEV_CRIT || (problem->harms & HARMS_SERVICE) != 0;
-    char text[PROBLEM_TEXT_BYTES], clock[DURATION_TEXT_BYTES];
+    char text[PROBLEM_TEXT_BYTES];
 
     problem_print_title(problem, text);
     segment_set_brief(add(out, problem->severity, is_urgent ? RANK_URGENT : RANK_LOSS, "%s", text),
                       is_first || is_urgent ? RANK_OTHER : RANK_DETAIL,
                       is_first || problem->harms != HARMS_APPLICATION ? problem->brief
                                                                       : problem->state);
-    if (is_first && problem->hurts[0] != '\0' && (problem->harms & HARMS_SERVICE) != 0) {
-        (void)duration_print_clock(clock, problem->for_ns);
-        (void)add(out, SEV_OK, RANK_SIGNALS, "%s for %s", problem->hurts, clock);
-    }
-    if (is_first && (problem->harms & HARMS_SERVICE) != 0 && problem->moving_helps == TRI_NO) {
-        (void)add(out, SEV_OK, RANK_IMPACT, "moving will not help");
+    if (is_first && (problem->harms & HARMS_SERVICE) != 0) {
+        add_harm(problem, out);
     }
     /* Its name does not explain it, and NEXT is about the failback. */
     if (is_first && problem->kind == &problem_writes_unknown) {

@@ -116,6 +116,21 @@ static void read_survival(const struct model *model, struct top_facts *out)
     }
 }
 
+/* "INCIDENT OVER" would pass for the state of a failure, or of a problem that began since. */
+static void read_incident(const struct model *model, struct top_facts *out)
+{
+    const struct problem_list *list = &out->problems;
+
+    (void)view_incident(model, &out->incident);
+    for (size_t i = 0; i < list->shown && out->incident.is_over; i++) {
+        const struct problem *problem = &list->at[i];
+        if (problem->severity == SEV_CRIT ||
+            (problem->severity == SEV_WARN && problem->for_ns < out->incident.over_ns)) {
+            out->incident.region = NULL;
+        }
+    }
+}
+
 void top_facts_read(const struct model *model, struct top_facts *out)
 {
     struct session_view session;
@@ -148,7 +163,7 @@ void top_facts_read(const struct model *model, struct top_facts *out)
     view_situation(model, &out->step, &out->alarms, &out->outage);
     view_quorum_advice(model, &out->advice);
     view_rescue(model, &out->rescue);
-    (void)view_incident(model, &out->incident);
+    read_incident(model, out);
     out->has_just_failed_over = view_last_run(model, &last) && last.state == ACT_DONE &&
                                 (last.traits & RUN_FAILS_OVER) != 0 && last.for_ns < RECONNECT_NS;
     view_last_check(model, &out->check);

@@ -231,7 +231,7 @@ def full_account(site):
     with site.client("app", "east") as app:
         for subject, size in (("statements.a", 900_000), ("statements.a", 20_000), ("orders.a", 200)):
             check(f"the account refuses {size} bytes", any(is_refused(subject, size) for _ in range(1000)))
-    yield ["account APP is full", "in STATEMENTS", "refuses? writes", "will not help"], ["only partly served", "APP is full"]
+    yield ["account APP is full", "in STATEMENTS", "refuses? writes", "will not help"], ["are not served", "APP is full"]
     for stream in ("STATEMENTS", "STATEMENTS_MIRROR"):
         site.api("app", "east", "STREAM.PURGE." + stream)
 

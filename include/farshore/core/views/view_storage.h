@@ -45,6 +45,7 @@ struct account_fill_view view_account_fill(const struct model *model, size_t ind
 struct filler_view {
     const char *account, *stream; /* NULL: none */
     int pct;                      /* of what all known streams take */
+    int mirror_pct;               /* the points of pct that its mirrors take */
 };
 
 struct filler_view view_account_filler(const struct model *model,

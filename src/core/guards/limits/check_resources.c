@@ -283,9 +283,8 @@ static void check_limits(struct ready_ctx *ctx)
                                               : ": free space is unknown");
     ready_report_unknown(ctx, ", ");
     if (ctx->check->result == READY_STOP || ctx->check->result == READY_WARN) {
-        ADD_REMEDY(
-            ctx,
-            "give the standby more disk or a higher limit: after a failover it accepts all writes");
+        ADD_REMEDY(ctx, "raise that account's or server's limit, or add disk: after a failover the "
+                        "standby accepts all writes");
     }
     EVIDENCE(ctx, are_accounts_judged ? "" : "; " READY_LIMITS_UNTESTED);
     ready_judge_duplicate_windows(ctx);

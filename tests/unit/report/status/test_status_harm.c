@@ -127,6 +127,19 @@ static void among_several_accounts_a_stream_without_a_mirror_has_its_account(voi
     expect((const char *const[]){"stream SHOP/S2 has no mirror", "a mirror of SHOP/S2 in", NULL});
 }
 
+static void a_full_stream_is_not_also_nearly_full(void **state)
+{
+    struct strbuf out;
+    (void)state;
+    streams[ORIGIN].more = ",\"discard\":\"new\",\"max_msgs\":10";
+    pass(30);
+    strbuf_init(&out, alloc_heap());
+    status_text(world.model, LAG_WARN_NS, NULL, false, &out);
+    assert_non_null(strstr(out.text, "stream ORDERS is full"));
+    assert_null(strstr(out.text, "% full"));
+    strbuf_destroy(&out);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, names_begin, names_end)
 
 int main(void)
@@ -138,6 +151,7 @@ int main(void)
         TEST(an_unreachable_state_bucket_is_a_warning_and_the_next_step),
         TEST(two_writers_are_critical_and_every_format_has_the_count),
         TEST(a_return_that_was_not_watched_is_unknown),
+        TEST(a_full_stream_is_not_also_nearly_full),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

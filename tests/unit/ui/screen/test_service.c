@@ -22,6 +22,7 @@
 static struct world world;
 static struct world_mirror *emails;
 static char shown[64 * 1024];
+static bool is_wall;
 
 /* What the servers report each second, besides the world's streams. */
 static struct {
@@ -129,6 +130,7 @@ static void begin_shop(size_t idle_streams)
 static int end_shop(void **state)
 {
     (void)state;
+    is_wall = false;
     world_destroy(&world);
     return 0;
 }
@@ -137,7 +139,7 @@ static struct ui *open_ui(int cols, int rows, const char *keys)
 {
     struct ui *ui = NULL;
 
-    assert_int_equal(ui_create(&(struct ui_options){0}, &ui, NULL), ST_OK);
+    assert_int_equal(ui_create(&(struct ui_options){.is_wall = is_wall}, &ui, NULL), ST_OK);
     ui_resize(ui, cols, rows);
     (void)ui_draw(ui, world.model);
     for (const char *key = keys; *key != '\0'; key++) {
@@ -266,6 +268,41 @@ static void a_full_account_leaves_no_row_ok_and_its_popup_says_what_to_do(void *
     EXPECT("problem account APP is full", "moving helps no", "what to do");
 }
 
+static void small_screens_say_who_is_hurt_and_that_moving_will_not_help(void **state)
+{
+    (void)state;
+    begin_shop(IDLE_STREAMS);
+    now.has_worker = false;
+    run(40);
+    now.account_bytes = 301 * MIB;
+    run(15);
+    show(80, 24, "");
+    EXPECT("17 streams refuse writes", "moving will not help", "NEXT");
+    show(200, 55, "");
+    EXPECT("Stream CLICKS takes 32 % of that storage, and its mirror 33 %");
+    is_wall = true;
+    show(80, 24, "");
+    EXPECT("account APP is full", "17 streams refuse writes", "moving will not help");
+    show(120, 36, "");
+    EXPECT("Applications are not served: account APP is full");
+}
+
+static void an_incident_that_is_over_gives_way_to_a_new_problem(void **state)
+{
+    (void)state;
+    begin_shop(0);
+    world_kill(&world, 1);
+    run(30);
+    world.is_up[1] = true;
+    world_start(&world);
+    run(150);
+    show(120, 36, "");
+    EXPECT("INCIDENT OVER");
+    now.account_bytes = 301 * MIB;
+    run(15);
+    assert_null(strstr(show(120, 36, ""), "INCIDENT"));
+}
+
 static void the_writes_of_a_dead_region_are_down_only_after_its_verdict(void **state)
 {
     (void)state;
@@ -298,6 +335,8 @@ int main(void)
         TEST(idle_streams_fold_until_the_operator_looks_for_one),
         TEST(a_full_queue_is_first_with_its_cause_at_every_size),
         TEST(a_full_account_leaves_no_row_ok_and_its_popup_says_what_to_do),
+        TEST(small_screens_say_who_is_hurt_and_that_moving_will_not_help),
+        TEST(an_incident_that_is_over_gives_way_to_a_new_problem),
         TEST(the_writes_of_a_dead_region_are_down_only_after_its_verdict),
         TEST(a_fenced_stream_is_not_ok),
     };
