@@ -597,6 +597,21 @@ static void declare_again(struct step_ctx *ctx, const struct stream_config *conf
     strbuf_destroy(&body);
 }
 
+/*
+ * An application's update may promote a reclaimed stream after this step's check. If that has set what
+ * no update can unset, such as deny_delete, the servers refuse the promotion, even while they have only
+ * proposed that update.
+ */
+static bool is_promoted_by_owner(struct step_ctx *ctx)
+{
+    struct wait wait = wait_begin(WAIT_OVERLAP);
+    enum step_check checked = check_promotion(ctx);
+    while (checked != STEP_CHECK_YES && wait_retry(&wait)) {
+        checked = check_promotion(ctx);
+    }
+    return checked == STEP_CHECK_YES;
+}
+
 /* The stream's own leader confirms a restore, so a busy meta leader may still report "no such
  * stream" for a while. Retry then. */
 static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -615,6 +630,12 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
     } while (status == ST_OK && reply->code == API_NO_STREAM && wait_retry(&wait));
     if (status == ST_OK && ctx->step->kind == DO_PROMOTE) {
         status = settle_overlap(ctx, reply, err);
+    }
+    if (status == ST_OK && reply->code == JS_ERR_INVALID_CONFIG &&
+        step_has_planned(ctx, PLAN_INTERIM) && is_promoted_by_owner(ctx)) {
+        reply->code = 0;
+        reply->is_confirmed = true;
+        return step_done(reply, PROMOTED_TEXT);
     }
     api_reply_end(&ctx->info);
     /* The stream's leader answers an update with its STREAM.INFO. */

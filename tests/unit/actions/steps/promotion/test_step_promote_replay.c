@@ -1,5 +1,6 @@
 /*
- * test_step_promote_replay.c - which promoted streams are declared again, for a server's restart.
+ * test_step_promote_replay.c - which promoted streams are declared again, for a server's restart,
+ * and a promotion that the stream's owner has overtaken.
  *
  * The linker gives us the servers (CMakeLists.txt).
  */
@@ -11,7 +12,7 @@
 
 static struct servers {
     int replicas, level;
-    bool is_declared;
+    bool is_declared, refuses;
 } servers;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -41,6 +42,11 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
                                  struct err *err)
 {
     (void)right;
+    if (servers.refuses) {
+        reply->outcome = OUTCOME_REFUSED;
+        reply->code = JS_ERR_INVALID_CONFIG;
+        return ST_OK;
+    }
     if (strcmp(request->subject, "$JS.API.STREAM.CREATE.A") == 0) {
         assert_non_null(strstr(request->body, "\"subjects\":[\"a\"]"));
         servers.is_declared = true;
@@ -75,10 +81,32 @@ static void only_a_stream_with_one_replica_before_2_15_is_declared_again(void **
     assert_false(is_declared(3, 3));
 }
 
+/* As when the owner's update has set deny_delete since the step's check. */
+static void a_refusal_is_harmless_if_the_owner_has_promoted_the_copy(void **state)
+{
+    const struct plan_step step = {.kind = DO_PROMOTE,
+                                   .stream = "A",
+                                   .subject = "$JS.API.STREAM.UPDATE.A",
+                                   .body = "{\"name\":\"A\",\"subjects\":[\"a\"]}",
+                                   .values = {{PLAN_INTERIM, "\"A_MIRROR\""}},
+                                   .value_count = 1};
+    struct step_ctx ctx = {.step = &step, .body = step.body};
+    struct api_reply reply = {0};
+    (void)state;
+    servers = (struct servers){.replicas = 3, .refuses = true};
+    assert_int_equal(step_begin(&ctx, NULL), ST_OK);
+    assert_int_equal(step_ops_promote.execute(&ctx, &reply, NULL), ST_OK);
+    assert_int_equal(reply.outcome, OUTCOME_OK);
+    assert_true(reply.is_confirmed);
+    api_reply_end(&reply);
+    step_end(&ctx);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(only_a_stream_with_one_replica_before_2_15_is_declared_again),
+        cmocka_unit_test(a_refusal_is_harmless_if_the_owner_has_promoted_the_copy),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
