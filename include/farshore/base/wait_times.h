@@ -330,5 +330,7 @@ struct wait_time {
 #define DELAY_REAL_RUN_NS (250 * NS_PER_MS)
 /* Between checks whether a drill's process has ended, or a signal has come. */
 #define DELAY_CHILD_NS (50 * NS_PER_MS)
+/* For other streams' copies to end, before a name swap pauses the writes. */
+#define WAIT_FEWER_COPIES WAIT_UP_TO(20000, 50)
 
 #endif

@@ -80,6 +80,7 @@ struct executor {
     atomic_bool rereads_origins;
     _Atomic int64_t silent_ns; /* see struct step_ctx */
     atomic_int spare_threads;  /* see step_each.h */
+    atomic_int copies;         /* CLONE steps in progress that copy more than a few bytes */
 
     pthread_mutex_t mutex;
     struct run_postponed postponed;

@@ -24,6 +24,8 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/system.h"
 #include "farshore/base/thread.h"
+#include "farshore/base/wait.h"
+#include "farshore/core/formats/stream_limits.h"
 #include "run_pace.h"
 
 #define MIB (INT64_C(1) << 20)
@@ -198,18 +200,41 @@ static void take_result(struct executor *exec, size_t index, const struct run_st
     }
 }
 
-/* Returns true if the batch has begun to move its stream, and has stopped before its last move ended. */
-static bool run_batch(struct executor *exec, const struct run_batch *batch, bool is_halted)
+/*
+ * A name swap pauses the writes, and takes several times as long on servers that many copies keep busy.
+ * An evacuation has interrupted those publishers once already, and its interim stream accepts their
+ * writes meanwhile. A bucket does not wait, because its reads need the swap.
+ */
+static void await_fewer_copies(struct executor *exec)
 {
-    bool has_begun = false, is_move_left = false;
+    struct wait wait = wait_begin_stoppable(WAIT_FEWER_COPIES, exec->options->is_stopping);
+    while (exec->copies > LARGE_COPIES_MOST && wait_pause(&wait)) {
+    }
+}
+
+/* Returns true if the batch has begun to move its stream, and has stopped before its last move ended. */
+static bool run_batch(struct executor *exec, const struct run_batch *batch, bool has_bytes,
+                      bool is_halted)
+{
+    bool has_begun = false, is_move_left = false, may_wait = false;
     for (size_t i = batch->first; i < batch->end; i++) {
-        enum plan_kind kind = exec->options->steps[i].kind;
+        const struct plan_step *step = &exec->options->steps[i];
+        enum plan_kind kind = step->kind;
         bool is_move = step_kind_has(kind, STEP_MOVES_STREAM);
         bool is_done = run_is_done(exec->options, i), was_sent = false;
+        may_wait = may_wait ||
+                   (plan_step_value(step, PLAN_ORIGIN) != NULL && !stream_is_bucket(step->stream));
+        if (may_wait && kind == DO_FENCE && plan_step_value(step, PLAN_INTERIM) != NULL &&
+            !is_done && lane_of(exec, i)->stopped == RUN_NONE) {
+            await_fewer_copies(exec);
+        }
         if (admit_step(exec, i, is_halted)) {
             struct run_step_result result;
             size_t at = i;
+            int copies = has_bytes && kind == DO_CLONE ? 1 : 0;
+            exec->copies += copies;
             i = run_step_with_alike(exec, &at, batch->end, &result);
+            exec->copies -= copies;
             take_result(exec, at, &result);
             is_done = result.end == STEP_END_OK;
             was_sent = result.was_sent;
@@ -379,7 +404,7 @@ static void *work(void *context)
         pthread_cond_signal(&stage->changed); /* another batch may be ready, too */
         pthread_mutex_unlock(&exec->mutex);
         move_space_count_stream(exec->space, state->is_move ? 1 : 0);
-        bool is_stranded = run_batch(exec, &exec->graph.batches[at], is_halted);
+        bool is_stranded = run_batch(exec, &exec->graph.batches[at], state->bytes > 0, is_halted);
         move_space_count_stream(exec->space, state->is_move ? -1 : 0);
         pthread_mutex_lock(&exec->mutex);
         state->is_over = true;
@@ -458,7 +483,7 @@ static void run_alone(struct executor *exec, size_t batch)
     if (is_cutover(exec, batch)) {
         run_kube_prepare_dns(exec, exec->graph.batches[batch].first);
     }
-    (void)run_batch(exec, &exec->graph.batches[batch], has_halted(exec));
+    (void)run_batch(exec, &exec->graph.batches[batch], false, has_halted(exec));
 }
 
 /* ---- farshore's own streams ---- */

@@ -120,6 +120,7 @@ static const struct step_prefix {
     {"interest", PHASE_CONSUMERS, false, STEP_ROLE_NONE},
     {"handover", PHASE_CONSUMERS, false, STEP_ROLE_NONE},
     {"listen", PHASE_LISTEN, false, STEP_ROLE_NONE},
+    {"wake-early", PHASE_WAKE_CLIENTS, false, STEP_ROLE_NONE},
     {"wake-clients", PHASE_WAKE_CLIENTS, false, STEP_ROLE_NONE},
     {"bridge-gets", PHASE_BRIDGE, false, STEP_ROLE_NONE},
     {"bridge", PHASE_BRIDGE, false, STEP_ROLE_NONE},

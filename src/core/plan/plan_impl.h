@@ -262,7 +262,7 @@ void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *strea
 /* Before a move, wait until the observer knows the clients that pull. Afterwards, and after a
  * reclaim, make them pull again. */
 void plan_add_listen(struct plan_ctx *ctx);
-void plan_add_client_wake(struct plan_ctx *ctx, const struct plan_stream *stream);
+void plan_add_client_wake(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id);
 /* Fence a live origin, and wait for its mirror to catch up. */
 void plan_add_drain(struct plan_ctx *ctx, const struct plan_stream *stream);
 /* True if the stream's consumers stay off its copy until ALIGN's marker is gone. Otherwise ALIGN pauses them. */

@@ -438,7 +438,7 @@ static bool is_pull_config(struct json_span config)
     return !json_has(config, "deliver_subject");
 }
 
-void plan_add_client_wake(struct plan_ctx *ctx, const struct plan_stream *stream)
+void plan_add_client_wake(struct plan_ctx *ctx, const struct plan_stream *stream, const char *id)
 {
     /* A move takes along consumers that the plan does not know. */
     bool is_needed = stream->is_relocated;
@@ -449,7 +449,7 @@ void plan_add_client_wake(struct plan_ctx *ctx, const struct plan_stream *stream
     if (!is_needed || !may_have_pull_clients(stream)) {
         return;
     }
-    struct plan_step *step = STEP_OF(ctx, stream, DO_WAKE_CLIENTS, "wake-clients",
+    struct plan_step *step = STEP_OF(ctx, stream, DO_WAKE_CLIENTS, id,
                                      "make the waiting clients of ", stream->origin, " pull again");
     step->stream = stream->origin;
     step_only_reads(step, "nothing to undo");

@@ -702,7 +702,7 @@ static void add_origin_move(struct plan_ctx *ctx, const struct plan_stream *stre
     if (returns_home && (depends_on_config(pair) || may_have_had_room(ctx, stream, pair))) {
         add_configured_time(ctx, stream, step);
     }
-    plan_add_client_wake(ctx, stream);
+    plan_add_client_wake(ctx, stream, "wake-clients");
 }
 
 static void add_mirror_move(struct plan_ctx *ctx, const struct plan_stream *stream,

@@ -689,6 +689,11 @@ static void add_name_swap(struct plan_ctx *ctx, const struct plan_stream *stream
     if (!is_bridged_through_swap) {
         plan_end_bridge(ctx, stream);
     }
+    /* The copy serves the consumers already, and an evacuation's swap may wait for other copies. */
+    if (verb_has(ctx->plan->verb, VERB_EVACUATES) && !is_swapped && !is_bridged_through_swap &&
+        stream->recipe == RECIPE_IN_PLACE) {
+        plan_add_client_wake(ctx, stream, "wake-early");
+    }
     if (are_consumers_first) {
         add_recorded_consumers(ctx, stream);
     }
@@ -749,7 +754,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
         plan_add_newest(ctx, stream);
         add_configure(ctx, stream, &configs);
         plan_add_fan_in(ctx, stream, FAN_IN_AFTER_SWAP);
-        plan_add_client_wake(ctx, stream);
+        plan_add_client_wake(ctx, stream, "wake-clients");
         plan_add_schedule_start(ctx, stream, stream->origin);
     }
     mark_steps(plan, first, stream);

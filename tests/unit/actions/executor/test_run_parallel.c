@@ -32,6 +32,8 @@ static struct world {
     uint32_t ranks[STREAMS];
     size_t running, most;       /* steps */
     size_t order[STEPS], begun; /* as they began */
+    size_t others[STEPS];       /* that were running then */
+    int64_t copy_ns;            /* that a CLONE takes */
     bool has_ended[STEPS], is_out_of_order;
     bool is_interrupted; /* during its first step */
     atomic_bool is_stopping;
@@ -94,6 +96,9 @@ static enum fs_status judge(void *context, size_t step, bool *is_of_stream, stru
     }
     pthread_mutex_unlock(&mutex);
     (void)nanosleep(&(struct timespec){0, 2 * NS_PER_MS}, NULL); /* for a step too many to begin */
+    if (world.steps[step].kind == DO_CLONE) {
+        (void)nanosleep(&(struct timespec){0, world.copy_ns}, NULL);
+    }
     world.is_stopping = world.is_interrupted;
     *is_of_stream = !world.is_general;
     return world.refuses[step] ? err_set(err, world.may_clear ? ST_TIMEOUT : ST_REFUSED, "a guard")
@@ -112,7 +117,7 @@ static void hear(void *context, const struct run_news *news)
         world.is_out_of_order = world.is_out_of_order || (is_barrier && world.running > 0) ||
                                 (news->step > KEEP && !world.has_ended[KEEP]);
         world.order[world.begun++] = news->step;
-        world.running++;
+        world.others[news->step] = world.running++;
         world.most = world.running > world.most ? world.running : world.most;
         pthread_cond_broadcast(&changed);
     }
@@ -366,6 +371,29 @@ static void small_copies_do_not_wait_for_large_ones(void **state)
     assert_int_equal(world.order[STREAMS - 1], 2);
 }
 
+static void an_evacuation_swaps_no_name_among_many_copies(void **state)
+{
+    (void)state;
+    copy_all(DO_CLONE, MIB);
+    world.bytes[0] = world.bytes[1] = world.bytes[2] = world.bytes[3] = 50 * MIB;
+    world.copy_ns = 300 * NS_PER_MS;
+    world.steps[KEEP - 2] = (struct plan_step){.kind = DO_KEEP,
+                                               .id = "erase.X",
+                                               .stream = "X",
+                                               .values = {{PLAN_ORIGIN, "{}"}},
+                                               .value_count = 1};
+    world.steps[KEEP - 1] = (struct plan_step){
+        .kind = DO_FENCE, .id = "fence.X", .values = {{PLAN_INTERIM, "\"X\""}}, .value_count = 1};
+    world.refuses[KEEP - 2] = false;
+    for (size_t i = 4; i < KEEP - 2; i++) {
+        world.steps[i].kind = DO_KEEP;
+    }
+    world.company = STREAMS - 1;
+    run(RUN_PARALLEL_DEFAULT);
+    assert_true(world.has_ended[KEEP - 1]);
+    assert_in_range(world.others[KEEP - 1], 0, 2);
+}
+
 /* Two large copies begin together, in either order. */
 static void smaller_copies_of_one_priority_go_first(void **state)
 {
@@ -403,6 +431,7 @@ int main(void)
         cmocka_unit_test_setup(a_stream_that_stops_halfway_keeps_its_place_in_the_limit, make_plan),
         cmocka_unit_test(copies_are_bounded_by_their_bytes),
         cmocka_unit_test_setup(small_copies_do_not_wait_for_large_ones, make_plan),
+        cmocka_unit_test_setup(an_evacuation_swaps_no_name_among_many_copies, make_plan),
         cmocka_unit_test(smaller_copies_of_one_priority_go_first),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

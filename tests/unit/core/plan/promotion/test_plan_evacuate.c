@@ -103,6 +103,7 @@ static void a_working_origin_is_drained_and_loses_nothing(void **state)
     expect_order(TEXT_PARTS("leader", "fence.AGENTESE", "drain-origin.AGENTESE", "promote.AGENTESE",
                             "fence.EVENTS", "keep", "close-pulls.EVENTS", "await-pulls.AGENTESE",
                             "erase.AGENTESE"));
+    expect_order(TEXT_PARTS("mirror.AGENTESE", "wake-early.AGENTESE", "fence.AGENTESE_MIRROR"));
     assert_false(has_step("rescue") || has_step("announce") || has_step("newest.AGENTESE"));
     assert_int_equal(plan->loss.high, 0);
     assert_int_equal(plan->streams[0].naming.gap.sequences, 0);
