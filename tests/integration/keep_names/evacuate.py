@@ -10,6 +10,7 @@ clients_*     Applications in nats.go, nats.py and nats.js, connected to either 
 
 Usage: evacuate.py FARSHORE STOP_AT
 """
+import collections
 import glob
 import json
 import os
@@ -70,6 +71,8 @@ class Sick(Incident):
     def check_nothing_lost(self):
         self.check_working()
         self.audit(*self.all_apps)
+        twice = [text for text, count in collections.Counter(self.payloads("ORDERS")).items() if text and count > 1]
+        check("no message of ORDERS is stored twice", not twice, twice)
         check("no client has given up", not clients.find_ended(self.all_apps[0]), clients.find_ended(self.all_apps[0]))
 
     def recover(self):
@@ -136,7 +139,9 @@ def planned_again(*programs):
         command = site.machine().begin("evacuate", waive=WAIVE, retry_on=SICK)
         check("the last plan finishes the run", command.code == DONE, command.text)
         site.check_evacuated()
-        site.expect_next(DEAD[0])
+        site.expect_next("1 of 3 servers are up", "plan return")
+        text = site.machine().farshore("plan", "return").text
+        check("that plan names the dead servers", all(name in text for name in DEAD), text)
         site.recover()
         site.check_nothing_lost()
 
@@ -157,10 +162,10 @@ def returning(*programs):
         site.check_nothing_lost()
 
 
-def die_after(programs, step):
+def die_at(programs, step, line):
     with Sick(*programs, origins=PAIR) as site:
         site.start_load()
-        hold = Hold(site, step)
+        hold = Hold(site, step, line)
         command = site.machine().begin("evacuate", waive=WAIVE, more=IN_ORDER, hold=hold)
         site.kill("east")
         hold.release()
@@ -174,11 +179,12 @@ def die_after(programs, step):
 
 
 def dying(*programs):
-    die_after(programs, "promote.JOBS")
+    die_at(programs, "promote.JOBS", "outcome")
 
 
 def dying_erased(*programs):
-    die_after(programs, "erase.JOBS")
+    """The request for the new JOBS is sent without a quorum, and takes effect with the rescue."""
+    die_at(programs, "mirror.JOBS", "intent")
 
 
 def survive(programs, loses_two):

@@ -70,7 +70,9 @@ static enum step_check query_origin(struct step_ctx *ctx)
     if (checked != STEP_CHECK_NO) {
         return checked;
     }
-    bool is_gone = copy->was_fenced &&
+    /* An evacuation's restore that has waited for the quorum gets no data, and leaves a name that is
+     * listed without a stream. CLONE frees that. */
+    bool is_gone = (copy->was_fenced || step_has_planned(ctx, "may_be_recreated")) &&
                    step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_NO &&
                    reply.code == API_NO_STREAM;
     if (is_gone) {

@@ -14,6 +14,7 @@
 static struct servers {
     int64_t now_ns;
     bool is_region_up, exists, is_fenced, is_in_standby;
+    bool is_only_listed; /* as after a restore that got no data */
     unsigned pings, deletes;
 } servers;
 
@@ -51,8 +52,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     } else if (servers.is_in_standby) {
         strbuf_put(&reply->body, "{\"config\":{},\"cluster\":{\"name\":\"rg2\"}}");
     } else { /* a dead stream does not respond */
-        reply->outcome = servers.exists ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
-        reply->code = servers.exists ? 0 : API_NO_STREAM;
+        bool is_silent = servers.exists && !servers.is_only_listed;
+        reply->outcome = is_silent ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
+        reply->code = is_silent ? 0 : API_NO_STREAM;
     }
     return ST_OK;
 }
@@ -137,6 +139,9 @@ static void an_evacuation_may_have_created_the_new_stream(void **state)
     ctx.step = &continued;
     servers.is_fenced = false;
     assert_int_equal(step_ops_erase.check(&ctx), STEP_CHECK_NO_RESPONSE); /* no leader yet */
+    servers.is_only_listed = true;
+    assert_int_equal(step_ops_erase.check(&ctx), STEP_CHECK_YES);
+    servers.is_only_listed = false;
     servers.is_in_standby = true;
     assert_int_equal(step_ops_erase.check(&ctx), STEP_CHECK_YES);
     ctx.step = &step;
