@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/health/regions/slow_servers.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/views/view_rescue.h"
@@ -179,6 +180,7 @@ static void take_leader(struct model *model, uint32_t server, const struct evt_m
     claim->size = event->size;
     claim->quorum = event->quorum_needed > 0 ? event->quorum_needed : event->size / 2 + 1;
     note_members(model, server, claim->peers, claim->peer_count, event);
+    slow_servers_note_claim(model, claim);
 }
 
 static void apply_meta(struct model *model, const struct event *any)

@@ -512,6 +512,7 @@ static const struct state_field server_columns[] = {
     COLUMN_DERIVED("late_worst_ns", late.worst_ns, STATE_TIME),
     COLUMN_DERIVED("late_sent_mono_ns", late.sent_mono_ns, STATE_TIME),
     COLUMN_DERIVED("late_lasted_ns", late.lasted_ns, STATE_I64),
+    COLUMN_DERIVED("late_missed_mono_ns", late.missed_mono_ns, STATE_TIME),
 };
 #undef ROW
 

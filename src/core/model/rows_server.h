@@ -69,8 +69,9 @@ struct late_replies {
     int64_t count;   /* of different seconds */
     int64_t mono_ns; /* of the last one that was counted */
     int64_t worst_ns;
-    int64_t lasted_ns;    /* from the first one's request until mono_ns */
-    int64_t sent_mono_ns; /* of the newest request that has a reply, late or not */
+    int64_t lasted_ns;      /* from the first one's request until mono_ns */
+    int64_t sent_mono_ns;   /* of the newest request that has a reply, late or not */
+    int64_t missed_mono_ns; /* when the meta group last missed its heartbeats; 0 never */
 };
 
 /* A row whose name is NULL is free: its region is ROW_NONE. */

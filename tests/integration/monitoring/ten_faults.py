@@ -111,6 +111,7 @@ class Site(Distant, Testbed):
         self.workers = {stream: self.start_worker(stream) for stream in CONSUMERS}
         self.listener = f"127.0.0.1:{free_ports(1)[0]}"
         self.spawn("observe", "--listen", self.listener, log="observer.log")
+        self.observers_server = retry("the observer's connection", self.find_monitored_server)
         self.screens = self.console, self.wall = Screen(self, "console"), Screen(self, "wall", "wall")
         self.wait_until_saved()
         self.wait_until_calm("at first")
@@ -153,8 +154,10 @@ class Site(Distant, Testbed):
         self.wait_until_listening(name)
         retry(f"a healthy {name}", lambda: self.monitor(name, "healthz")["status"] == "ok")
 
-    def stream_leader(self, stream):
-        return self.api("app", "east", "STREAM.INFO." + stream)["cluster"]["leader"]
+    def find_monitored_server(self):
+        """The server of east through which farshore polls that region."""
+        return next((name for name in self.regions["east"] for client in self.monitor(name, "connz?acc=SYS")["connections"]
+                     if client.get("name") == "farshore view"), None)
 
     def gateway_pending(self, name):
         return self.monitor(name, "gatewayz")["outbound_gateways"]["west"]["connection"]["pending_bytes"]
@@ -268,7 +271,7 @@ def slow_server(site):
         time.sleep(2.7)
         site.running[name].send_signal(signal.SIGCONT)
 
-    name = site.stream_leader("ORDERS")
+    name = site.observers_server  # the hardest to name, because it also delays the replies of the others
     with repeating(stall, 0.3):
         yield [f"server {name} is slow", "slow writes|replicas lag"], [f"{name} is slow"]
 

@@ -17,6 +17,7 @@
 #include "farshore/core/util/wide.h"
 
 #define LATE_NS NS_PER_S
+#define HEARTBEAT_LATE_NS (1500 * NS_PER_MS) /* Raft sends one each second */
 #define LATE_TIMES 3
 #define PAUSE_NS (15 * NS_PER_S)
 #define ELECTION_NS (9 * NS_PER_S) /* followers give a dead leader up within this time */
@@ -75,18 +76,46 @@ void slow_servers_note_follower(struct model *model, const struct evt_stream *re
     }
 }
 
+static bool was_missed(const struct model *model, const struct server_row *row)
+{
+    return row->late.missed_mono_ns > 0 && model_age(model, row->late.missed_mono_ns) <= PAUSE_NS;
+}
+
+/* A leader that misses most of its peers at once has stalled itself, and proves nothing about them. */
+void slow_servers_note_claim(struct model *model, const struct claim *claim)
+{
+    struct server_row *leader = &model->servers[claim->server];
+    uint32_t missed = 0;
+    for (uint32_t i = 0; i < claim->peer_count; i++) {
+        missed += claim->peers[i].active_ns >= HEARTBEAT_LATE_NS ? 1 : 0;
+    }
+    if (2 * missed > claim->peer_count) {
+        leader->late.missed_mono_ns = model->mono_ns;
+    }
+    for (uint32_t i = 0; i < claim->peer_count && !was_missed(model, leader); i++) {
+        const struct peer_row *peer = &claim->peers[i];
+        if (peer->active_ns >= HEARTBEAT_LATE_NS && peer->server != ROW_NONE) {
+            model->servers[peer->server].late.missed_mono_ns = model->mono_ns;
+        }
+    }
+}
+
 static bool is_often_late(const struct model *model, const struct server_row *row)
 {
     return row->late.count >= LATE_TIMES && model_age(model, row->late.mono_ns) <= PAUSE_NS;
 }
 
-/* If both were late about as often, the delay is on the way that their replies share. */
+/*
+ * If both were late about as often, the delay is on the way that their replies share. That may be the server to
+ * which we are connected, which shows in heartbeats that do not pass through it.
+ */
 static bool is_quicker(const struct model *model, const struct server_row *peer,
                        const struct server_row *row)
 {
     int64_t row_age_ns = model_age(model, row->late.mono_ns);
     bool was_late = model_age(model, peer->late.mono_ns) <= wide_add(row_age_ns, PAUSE_NS);
-    return !was_late || peer->late.count < row->late.count - peer->late.count;
+    return !was_late || peer->late.count < row->late.count - peer->late.count ||
+           (was_missed(model, row) && !was_missed(model, peer));
 }
 
 bool server_is_slow(const struct model *model, const struct server_row *row)

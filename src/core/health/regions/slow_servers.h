@@ -11,7 +11,10 @@ void slow_servers_note_reply(const struct model *model, struct server_row *row,
 
 void slow_servers_note_follower(struct model *model, const struct evt_stream *report);
 
-/* False if all servers of its region are late, because the path to them may be the cause. */
+/* Take a new report of the meta leader. */
+void slow_servers_note_claim(struct model *model, const struct claim *claim);
+
+/* If all servers of its region are late, the path to them may be the cause. Then the meta group must confirm it. */
 bool server_is_slow(const struct model *model, const struct server_row *row);
 
 /* Does it lead the stream, as far as is known? A slow leader's own report may be long overdue. */

@@ -443,6 +443,48 @@ static void replies_that_are_late_together_blame_no_server(void **state)
     }
 }
 
+/* A server's place among the meta leader's peers does not depend on our connection. */
+static void reply_late_while_missed(int leader, unsigned first, unsigned last)
+{
+    world.leader = leader;
+    for (unsigned second = 0; second < 8; second++) {
+        reply_late(3, 1);
+        for (unsigned i = 0; i < world.servers; i++) {
+            world.unheard_ns[i] = i >= first && i <= last ? 2 * NS_PER_S : 100 * WORLD_MS;
+        }
+        world_meta(&world, (unsigned)leader);
+    }
+}
+
+static void expect_only_slow(int server)
+{
+    for (int i = 0; i < 3; i++) {
+        assert_int_equal(view_server_slowness(world.model, world_server_name((unsigned)i)) > 0,
+                         i == server);
+    }
+}
+
+static void the_meta_leader_shows_which_server_delays_all_replies(void **state)
+{
+    (void)state;
+    reply_late_while_missed(3, 1, 1);
+    expect_only_slow(1);
+}
+
+static void a_meta_leader_that_misses_everyone_has_stalled_itself(void **state)
+{
+    (void)state;
+    reply_late_while_missed(0, 1, 5);
+    expect_only_slow(0);
+}
+
+static void a_region_that_is_missed_as_a_whole_has_no_slow_server(void **state)
+{
+    (void)state;
+    reply_late_while_missed(3, 0, 2);
+    expect_only_slow(-1);
+}
+
 static void a_reply_that_was_overtaken_blames_no_server(void **state)
 {
     (void)state;
@@ -631,6 +673,9 @@ int main(void)
         ONE(a_consumer_without_a_leader_has_no_count),
         ONE(a_server_is_slow_only_repeatedly_and_beside_a_fast_one),
         ONE(replies_that_are_late_together_blame_no_server),
+        ONE(the_meta_leader_shows_which_server_delays_all_replies),
+        ONE(a_meta_leader_that_misses_everyone_has_stalled_itself),
+        ONE(a_region_that_is_missed_as_a_whole_has_no_slow_server),
         ONE(a_reply_that_was_overtaken_blames_no_server),
         ONE(a_disabled_server_is_called_removed_only_if_the_meta_group_lacks_it),
         ONE(a_stalled_source_quotes_the_server),
