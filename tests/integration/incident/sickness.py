@@ -13,7 +13,7 @@ from checks import check
 from on_call import HOME
 from servers import die_with_parent
 from sites import GatewayRelay, GatewaySite
-from stories import Story
+from stories import PATIENCE_S, Story
 
 SLOW_WRITE_MS = 400
 LOSS, LOSSY_S = 0.3, 40
@@ -126,8 +126,12 @@ class RecoveryStory(Story):
     def find_verb(status):
         return (status["next"]["command"] or "").partition(" plan ")[2].partition(" ")[0]
 
-    def expect_working(self):
-        idle = self.wait_until_working()
+    def expect_working(self, stuck=()):
+        """Except for the streams that are stuck on the sick server."""
+        since = time.time()
+        while ((idle := [line for line in self.workload.idle(since) if line.partition(":")[0] not in stuck])
+               and time.time() < since + PATIENCE_S):
+            self.site.pause(0.5)
         check("the applications work while east is still sick", not idle, idle)
 
 
@@ -138,6 +142,7 @@ class SlowDiskStory(RecoveryStory):
             print("a slow disk needs strace: skipped")
             sys.exit(77)
         slow = site.info("ORDERS")["cluster"]["leader"]
+        stuck = site.list_sole_streams("east")[slow]  # a stream with one replica has no other leader, as the plan says
         site.note(f"each write of {slow} takes {SLOW_WRITE_MS} ms")
         tracer = subprocess.Popen(["strace", "-fqq", "-o" + os.devnull, "-esignal=none", "-etrace=pwrite64",
                                    f"-einject=pwrite64:delay_exit={SLOW_WRITE_MS}ms", f"-p{site.running[slow].pid}"],
@@ -145,7 +150,7 @@ class SlowDiskStory(RecoveryStory):
         site.children.append(tracer)
         self.take("relieve")
         check("ORDERS has another leader", site.info("ORDERS")["cluster"]["leader"] != slow)
-        self.expect_working()
+        self.expect_working(stuck)
         tracer.kill()
         tracer.wait()
 
