@@ -171,11 +171,13 @@ void harms_sweep(struct model *model)
 }
 
 /* A replay may not find the problem that an older version recorded. Then only its event ends the harm. */
-int64_t harms_failure_age_ns(const struct model *model)
+int64_t harms_failure_age_ns(const struct model *model, const struct evt_harm *only)
 {
     int64_t least_ns = -1;
     for (const struct harm_row *row = model->harms; row < model->harms + model->harm_count; row++) {
-        if (row->is_failing && !row->is_over) {
+        bool is_meant = only == NULL || (text_equal(row->kind, only->kind) &&
+                                         text_equal(row->subject, only->subject));
+        if (is_meant && row->is_failing && !row->is_over) {
             int64_t age_ns =
                 find_problem(model, row) != NULL ? model_age(model, row->seen_mono_ns) : 0;
             least_ns = least_ns < 0 ? age_ns : wide_least(least_ns, age_ns);

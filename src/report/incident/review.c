@@ -417,7 +417,7 @@ void review_follow_harm(struct review *review, const struct model *model,
 /* The event that ends a failure waits for verdict.clear, which is longer than the calm between two incidents. */
 static void follow_failures(struct watch *watch, const struct model *model)
 {
-    int64_t age_ns = harms_failure_age_ns(model);
+    int64_t age_ns = harms_failure_age_ns(model, NULL);
     if (age_ns < 0 || watch->is_failing == (age_ns <= INCIDENT_APART_NS)) {
         return;
     }
@@ -653,6 +653,7 @@ void review_end(struct review *review, const struct model *model)
     if (instant_after(review->missing_to, review->end) > 0) {
         review->end = review->missing_to; /* the rest could not be read */
     }
+    review_end_cleared_harms(review, model);
     close_incident(review, model, instant_of(model));
     take_lock(review, model);
     review_assign_actions(review);

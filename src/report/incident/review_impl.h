@@ -122,6 +122,8 @@ void review_take_harm(struct review *review, const struct model *model, const st
                       struct instant now);
 /* Take the harms whose events were before the time range, or are missing. */
 void review_take_present_harms(struct review *review, const struct model *model);
+/* At the end of the time range, end the failures that only wait for verdict.clear. */
+void review_end_cleared_harms(struct review *review, const struct model *model);
 /* Let the problems decide each incident's lead, start and end, once the runs are assigned. */
 void review_settle_problems(struct review *review);
 /* Did a problem make applications fail? */

@@ -7,6 +7,7 @@
 #include <stdlib.h>
 
 #include "farshore/base/text.h"
+#include "farshore/core/formats/incident.h"
 #include "farshore/core/plan/verb.h"
 #include "farshore/core/problems/harms.h"
 #include "review_impl.h"
@@ -78,6 +79,18 @@ void review_take_present_harms(struct review *review, const struct model *model)
     }
     harm = (struct evt_harm){.is_over = true, .is_any_failing = is_any_failing};
     review_follow_harm(review, model, &harm, instant_of(model));
+}
+
+void review_end_cleared_harms(struct review *review, const struct model *model)
+{
+    struct evt_harm harm;
+    for (size_t at = 0; harms_next(model, &at, &harm);) {
+        struct review_problem *row = find_open(review, &harm);
+        int64_t age_ns = harms_failure_age_ns(model, &harm);
+        if (row != NULL && age_ns > INCIDENT_APART_NS) {
+            row->end = instant_before(instant_of(model), age_ns);
+        }
+    }
 }
 
 /* The earliest failure, or else the earliest warning. */

@@ -22,8 +22,8 @@ void harms_emit(const struct model *model, const struct event_sink *out);
 /* Note which harms are still there, after the sweep of the problems. */
 void harms_sweep(struct model *model);
 
-/* For how long no harm that is still open has made applications fail; -1 if none ever did. */
-int64_t harms_failure_age_ns(const struct model *model);
+/* For how long this open harm, or with NULL each of them, has made no application fail; -1 if none ever did. */
+int64_t harms_failure_age_ns(const struct model *model, const struct evt_harm *only);
 
 /* The next harm from *at on that has not ended; false if there is none. Texts are borrowed. */
 bool harms_next(const struct model *model, size_t *at, struct evt_harm *out);

@@ -185,7 +185,7 @@ static void a_failure_that_is_only_clearing_does_not_swallow_an_outage(void **st
     share(60, "stream-full", SEV_OK);
     int64_t died_at_ns = story.world.at_ns;
     story_kill(&story);
-    share(100, "stream-full", SEV_OK);
+    share(30, "stream-full", SEV_OK); /* the recording ends within verdict.clear */
     assert_near(finish(2)->fault, died_at_ns);
     assert_post_mortem_has("These servers were down: `rg1-n1` from ");
     assert_post_mortem_has("| server rg1-n1 STALE -> DOWN");
