@@ -158,7 +158,8 @@ def from_init_to_check(scenario):
            unchecked == {"quorum", "versions", "gate", "reclaim", "disks", "clock", "limits", "settings", "rehearsal", "rehearsed"},
            unchecked)
     east.must("$JS.API.STREAM.PURGE.ORDERS")
-    expect("it finds a purge that the mirror missed", (copies := scenario.checks()["copies"])["result"] == "WARN", copies)
+    copies = scenario.checks()["copies"]
+    expect("it finds a purge that the mirror missed", "a failover erases the removed messages" in json.dumps(copies), copies)
     east.add("BARE", "east", subjects=["bare.>"])
     east.publish("bare.a", 1)
     coverage = scenario.checks()["coverage"]

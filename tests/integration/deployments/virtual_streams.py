@@ -3,6 +3,7 @@ A failover is a DNS flip alone, and states what was not replicated.
 
 usage: virtual_streams.py FARSHORE
 """
+import re
 import time
 
 import dns_servers
@@ -155,8 +156,8 @@ def a_stuck_source_is_reported(site):
     lag = site.checks()["lag"]
     expect("without an observer, check does not say GO", lag["result"] != "GO", lag)
     observer = site.observe()
-    status = retry("a warning", lambda: (one := site.json("status"))["exit_code"] != 0 and "limit" in one["summary"] and one, 60)
-    expect("status names the source", "source V_EAST of V_WEST" in status["summary"], status["summary"])
+    retry("status to name the source", lambda: re.search(r"^also: .*source V_EAST of V_WEST.* limit", site.farshore("status").stdout, re.M), 60)
+    expect("its cause comes first", "stream V_WEST is full" in (summary := site.json("status")["summary"]), summary)
     lag = site.checks()["lag"]
     expect("check warns too", lag["result"] == "WARN", lag)
     observer.terminate()
