@@ -69,8 +69,8 @@ def check_notices_each_missing_subject(scenario):
     done = scenario.farshore("setup", "--yes")
     expect("setup creates the regions' lock streams", done.returncode == 0, done.stdout)
     # Only the drills and retire need the first three. Without the next two, a reconcile uses files.
-    # Without a trace, a run reads the stream's config.
-    never_urgent = r"canary|rehearsal|SERVER\.REMOVE|farshore\.gate\.|_REFUSED|farshore\.trace"
+    # Without a trace, a run reads the stream's config. Without the last, the plan of relieve says that it leaves the consumers.
+    never_urgent = r"canary|rehearsal|SERVER\.REMOVE|farshore\.gate\.|_REFUSED|farshore\.trace|CONSUMER\.LEADER\.STEPDOWN"
     app, system = ([subject for subject in subjects if not re.search(never_urgent, subject)] for subjects in (app, system))
     one_stream = [subject.replace(".*", "." + stream, 1) if re.match(r"\$JS\.(API\.(STREAM|CONSUMER)|SNAPSHOT)", subject) else subject
                   for subject in app for stream in ("ORDERS", "ORDERS_MIRROR", "FARSHORE_TAIL_ORDERS", "KV_FARSHORE_LOCK",
