@@ -1100,7 +1100,9 @@ static int run_setup(const struct options *options)
         return print_unit(options->operand_count > 1 ? options->operands[1] : NULL);
     }
     struct config config = {0};
-    char *patterns[OPTIONS_LIST], *adopted[OPTIONS_LIST];
+    char *stream_rows[OPTIONS_LIST], *adopted_rows[OPTIONS_LIST];
+    struct config_list streams = {.rows = (void *)stream_rows};
+    struct config_list adopted = {.rows = (void *)adopted_rows};
     struct setup_ctx ctx = {
         .options = options,
         .args = args,
@@ -1109,18 +1111,18 @@ static int run_setup(const struct options *options)
                   .is_unattended = args->unattended,
                   .wants_tails = args->tail_mirrors || args->needed_tail_mirrors,
                   .skips_optional_tails = args->needed_tail_mirrors && !args->tail_mirrors,
-                  .tail_bytes = tail_bytes,
-                  .patterns.rows = (void *)patterns,
-                  .adopted.rows = (void *)adopted}};
+                  .tail_bytes = tail_bytes}};
     strbuf_init(&ctx.out, alloc_heap());
-    code = take_patterns("--streams", &args->streams, &ctx.state.patterns);
-    code = code == 0 ? take_patterns("--adopt", &args->adopt, &ctx.state.adopted) : code;
+    code = take_patterns("--streams", &args->streams, &streams);
+    code = code == 0 ? take_patterns("--adopt", &args->adopt, &adopted) : code;
+    ctx.state.patterns = streams;
+    ctx.state.adopted = adopted;
     code = code == 0 ? load_config(options, &config) : code;
     code = code == 0 ? run_with_config(&ctx, &config, word) : code;
     end_state(&ctx.state);
     end_state(&ctx.far);
-    free_patterns(&ctx.state.patterns);
-    free_patterns(&ctx.state.adopted);
+    free_patterns(&streams);
+    free_patterns(&adopted);
     strbuf_destroy(&ctx.out);
     config_destroy(&config);
     return code;
