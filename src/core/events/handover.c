@@ -180,6 +180,18 @@ static void emit_mirror_names(const struct model *model, const struct event_sink
     }
 }
 
+static void add_taken_jobs(const struct model *model, const struct stream_row *row,
+                           struct evt_past_stream *out)
+{
+    if (taken_jobs_holder(model, row) != NULL) {
+        out->taken_at_ns = row->taken.at_ns;
+        out->taken_after_seq = row->taken.after_seq;
+        out->taken_floors = row->taken.floors;
+    } else {
+        out->taken_floors = taken_jobs_baseline(row);
+    }
+}
+
 static void emit_streams(const struct model *model, const struct event_sink *out)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
@@ -224,13 +236,7 @@ static void emit_streams(const struct model *model, const struct event_sink *out
                               .away_at_ns = row->end.away_at_ns,
                               .is_end_unsure = row->end.is_unsure}};
         origin_report_break(model, row, &event.u.past_stream);
-        if (taken_jobs_holder(model, row) != NULL) {
-            event.u.past_stream.taken_at_ns = row->taken.at_ns;
-            event.u.past_stream.taken_after_seq = row->taken.after_seq;
-            event.u.past_stream.taken_floors = row->taken.floors;
-        } else {
-            event.u.past_stream.taken_floors = taken_jobs_baseline(row);
-        }
+        add_taken_jobs(model, row, &event.u.past_stream);
         if (row->is_move_raised) {
             event.u.past_stream.moved_from = row->moved_from;
             event.u.past_stream.moved_at_ns = row->moved_at_ns;
