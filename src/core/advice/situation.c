@@ -430,11 +430,15 @@ static bool is_whole(const struct model *model, const struct stream_row *row)
            record.is_imported && tail_record_state(&record) == TAIL_WHOLE;
 }
 
-/* No run reconciles the tail mirror of a stream that its owner has deleted. `check` reports it. */
-static bool has_origin(const struct model *model, const struct stream_row *tail)
+/*
+ * No run reconciles the tail mirror of a stream that its owner has deleted. `check` reports it. That of a
+ * drained origin was purged before the delete.
+ */
+static bool awaits_reconcile(const struct model *model, const struct stream_row *tail)
 {
     uint32_t at = model_find_stream(model, tail->account, tail_mirror_origin(tail->stream));
-    return at != ROW_NONE && !stream_is_deleted(&model->streams[at]);
+    return at != ROW_NONE && !stream_is_deleted(&model->streams[at]) &&
+           !unrecovered_was_drained(model, &model->streams[at]);
 }
 
 /* Streams that kept their names through a failover, and the tail mirrors that it left. */
@@ -447,7 +451,7 @@ static void read_displaced(const struct model *model, struct situation *out)
             continue;
         }
         struct step_region *here = &out->regions[row->region];
-        if (row->is_held_tail && row->gone_mono_ns == NEVER && has_origin(model, row)) {
+        if (row->is_held_tail && row->gone_mono_ns == NEVER && awaits_reconcile(model, row)) {
             count_stream(&here->held, tail_mirror_origin(row->stream));
         }
         if (former >= out->region_count) {

@@ -122,6 +122,25 @@ static void a_stream_that_was_deleted_after_its_failover_is_not_reconciled(void 
     assert_null(strstr(step().text, "reconcile"));
 }
 
+static void the_tail_mirror_of_a_drained_origin_needs_no_reconcile(void **state)
+{
+    (void)state;
+    promote_mirror(2);
+    streams[ORIGIN] = (struct replicas){.name = "FARSHORE_TAIL_ORDERS",
+                                        .servers = RG1,
+                                        .created_ns = 1,
+                                        .subjects = "_HELD.FARSHORE_TAIL_ORDERS.100"};
+    reclaim_name(2);
+    pass(40);
+    assert_int_equal(step().kind, STEP_RECONCILE);
+    streams[MIRROR].more =
+        ",\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\"}\",\"farshore.tail\":"
+        "\"{\\\"after_seq\\\":100,\\\"drained\\\":true,\\\"reconciled\\\":true,\\\"imported\\\":"
+        "true}\"}";
+    pass(2);
+    assert_int_equal(step().kind, STEP_FAILBACK);
+}
+
 static void with_names_kept_the_return_leads_to_reconcile_and_failback(void **state)
 {
     static const char *const steps[] = {"move.ORDERS", NULL};
@@ -248,6 +267,8 @@ int main(void)
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(
             a_stream_that_was_deleted_after_its_failover_is_not_reconciled, names_begin, names_end),
+        cmocka_unit_test_setup_teardown(the_tail_mirror_of_a_drained_origin_needs_no_reconcile,
+                                        names_begin, names_end),
         cmocka_unit_test_setup_teardown(with_names_kept_the_return_leads_to_reconcile_and_failback,
                                         names_begin, names_end),
         cmocka_unit_test_setup_teardown(the_return_waits_for_deleted_streams_to_be_erased,
