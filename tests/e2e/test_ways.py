@@ -112,7 +112,8 @@ class Ways(incident.Incident):
             parts.skip("no strace")
         leader = self.lab.streams("rg1", ["AGENTESE"])["AGENTESE"]["cluster"]["leader"]
         form = self.recover("relieve", "slow", leader, str(SLOW_MS))
-        self.assertRegex(form, "Or +:evacuate: you lose ")
+        self.assertRegex(form, "Or +:evacuate: you lose no messages")
+        self.assertRegex(form, "No help +switchover: ")
 
     def test_dead_api(self):
         self.assertRegex(self.recover("flip", "app", "503", "rg1"), "No help +failover: ")
