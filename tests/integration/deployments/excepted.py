@@ -52,7 +52,7 @@ def finished_post_mortem(site):
     recording, = glob.glob(os.path.join(site.dir, "**", "*-observe-*.frec"), recursive=True)
     page = site.farshore("export", recording, "--format", "markdown").stdout
     stages = re.findall(r"^\| (\w+) \| [\d:]+Z .*except for 2 streams left out", page, re.M)
-    return stages == ["failover", "apps"] and page
+    return stages == ["failover"] and re.search(r"^\| apps \| - .* only partly done", page, re.M) and page
 
 
 def the_others_fail_over(site):
