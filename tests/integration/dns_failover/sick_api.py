@@ -90,7 +90,7 @@ def a_healthy_api_needs_an_assertion_by_keys(site: Testbed) -> None:
             console.command("failover dead the pods are gone")
             console.wait("type the phrase first")
             console.submit(console.wait(r"Type (failover [^│]*\S) +│")[1])
-            console.wait(r"\bDONE\b")
+            console.wait("FAILOVER east -> west  DONE")
         finally:
             console.tmux("kill-server")
         check_failed_over(site, api)

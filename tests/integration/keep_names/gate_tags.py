@@ -74,14 +74,17 @@ def check_units(site):
     check("systemd accepts every line of the units", done.returncode == 0 and not re.search(r"(service|conf):\d+:", done.stderr), done)
 
 
+def start_watcher(site, region):
+    return subprocess.Popen([site.program, "gate", "watch", "--config", os.path.join(site.dir, "gate", "gate.yaml"), "--store",
+                             os.path.join(site.dir, f"{region}-n1"), "--region", region], env=site.env, preexec_fn=die_with_parent)
+
+
 def check_watchers(site):
     def judged(name):
         checks = {row["id"]: row for row in site.json("check")["checks"]}
         return "2 of 2" in checks["watchers"]["evidence"] and checks[name]
 
-    watchers = [subprocess.Popen([site.program, "gate", "watch", "--config", os.path.join(site.dir, "gate", "gate.yaml"), "--store",
-                                  os.path.join(site.dir, f"{region}-n1"), "--region", region], env=site.env, preexec_fn=die_with_parent)
-                for region in ("east", "west")]
+    watchers = [start_watcher(site, region) for region in ("east", "west")]
     try:
         found = retry("two working watchers", lambda: judged("watchers"), 60)
         check("a watcher without the tag is reported", found["result"] == "WARN" and "but not the tag" in json.dumps(found), found)
@@ -142,7 +145,11 @@ def main():
         check("a tag alone replaces no tail mirror", checks["watchers"]["result"] == checks["tails"]["result"] == "WARN", checks["tails"])
         check("nor does it in setup", "is optional" not in (text := site.farshore("setup").stdout), text)
         check_watchers(site)
+        watcher = start_watcher(site, "east")  # G33 does not count on a gate whose watcher had stopped before the outage
+        retry("the observer to see the watcher again", lambda: "east-n1" not in json.dumps(site.json("status")["problems"]), 90)
         site.wait_until_saved()
+        watcher.kill()
+        watcher.wait()
         site.lose("east")
 
         plan = site.plan("failover", retry_on=AFTER_LOSS)
