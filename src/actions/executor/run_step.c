@@ -18,6 +18,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/run_totals.h"
 #include "farshore/core/formats/step_subjects.h"
 #include "farshore/core/health/view_subjects.h"
@@ -557,9 +558,19 @@ static bool renew_fence(const struct attempt *attempt)
     return result.end == STEP_END_OK;
 }
 
+/* A step that edits the config which it has read may have been overtaken by an application's update. */
+static bool may_have_sent_old_config(const struct attempt *attempt)
+{
+    const struct step_ops *ops = step_ops_of(attempt->ctx.step->kind);
+    return attempt->outcome.outcome == OUTCOME_REFUSED &&
+           attempt->outcome.code == JS_ERR_INVALID_CONFIG && ops->execute != NULL &&
+           !ops->is_never_retried;
+}
+
 static void try_with_retries(struct attempt *attempt)
 {
     struct step_ctx *ctx = &attempt->ctx;
+    bool has_read_again = false;
     for (;;) {
         uint64_t before = ctx->progress;
         try_step(attempt);
@@ -578,6 +589,9 @@ static void try_with_retries(struct attempt *attempt)
             ctx->was_sent = false; /* it was refused, so the next attempt need not wait for it */
         } else if (step_found_fence_lifted(ctx) && !attempt->is_guarded && may_wait(attempt)) {
             (void)wait_pause(&attempt->wait); /* the meta leader had not applied the fence yet */
+        } else if (!has_read_again && may_have_sent_old_config(attempt) && may_wait(attempt)) {
+            has_read_again = true;
+            (void)wait_pause(&attempt->wait);
         } else {
             break;
         }

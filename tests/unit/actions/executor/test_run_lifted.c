@@ -42,6 +42,7 @@ static struct {
     struct pair pairs[2];
     uint64_t drained_seq;
     unsigned requests, first_update, lifts;
+    unsigned rejections; /* of the next configs of a mirror */
 } world;
 
 static struct pair *const a = &world.pairs[0], *const b = &world.pairs[1];
@@ -158,6 +159,10 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     } else if (!pair->is_fenced && strstr(request->body, "\"own.") != NULL) {
         reply->outcome = OUTCOME_REFUSED;
         reply->code = API_SUBJECTS_OVERLAP;
+    } else if (world.rejections > 0) {
+        world.rejections--;
+        reply->outcome = OUTCOME_REFUSED;
+        reply->code = JS_ERR_INVALID_CONFIG;
     } else {
         text_copy(pair->mirror_config, sizeof(pair->mirror_config), request->body);
         put_info(pair, false, &reply->body);
@@ -304,6 +309,22 @@ static void a_stalled_drain_stops_only_its_own_stream(void **state)
     assert_int_equal(b->mirror_seq, b->origin_seq);
 }
 
+/* An application's update, between a step's read and its own update, may have set deny_delete for good. */
+static void a_rejected_config_is_read_and_sent_once_more(void **state)
+{
+    (void)state;
+    begin_world(WILDCARD, UINT_MAX);
+    world.rejections = 1;
+    run_pairs(1, true, 0);
+    assert_int_equal(report.result, RESULT_DONE);
+
+    begin_world(WILDCARD, UINT_MAX);
+    world.rejections = 3;
+    run_pairs(1, true, 0);
+    assert_int_equal(report.result, RESULT_STOPPED);
+    assert_int_equal(world.rejections, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -311,6 +332,7 @@ int main(void)
         cmocka_unit_test(a_drained_mirror_gets_the_writes_of_a_lifted_fence),
         cmocka_unit_test(a_resume_drains_the_writes_of_a_lifted_fence),
         cmocka_unit_test(a_stalled_drain_stops_only_its_own_stream),
+        cmocka_unit_test(a_rejected_config_is_read_and_sent_once_more),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
