@@ -164,6 +164,7 @@ def two_regions(farshore, stop_at):
             bucket.wait_until_counted()
         site.wait_until_saved()
         site.kill("east")
+        time.sleep(RETRY_S)  # the default hold lasts longer
         run = site.machine().begin("failover", waive=WAIVED, retry_on=AFTER_LOSS)
         check("the run is DONE, and has held the watchers", run.wait().code == DONE and "2 watchers wait" in run.text, run.text)
         check("it has removed a server", "is removed" in run.text, run.text)

@@ -72,11 +72,19 @@ class Client:
     async def list(self, bucket, file):
         store = await self.js.key_value(bucket)
         self.report("opened")
+
+        async def list_keys():
+            """On any busy server, nats.py's keys() finds nothing if the consumer's info overtakes its messages."""
+            try:
+                return await store.keys()
+            except nats.js.errors.NoKeysError:
+                return await store.keys()
+
         while True:
             await asyncio.sleep(0.3)
             try:
                 if os.path.exists(file):
-                    self.report(str(len(await store.keys())))
+                    self.report(str(len(await list_keys())))
             except nats.js.errors.NoKeysError:
                 self.report("0")
             except nats.errors.Error as error:
