@@ -205,6 +205,7 @@ bool api_wait_until(struct api_pool *pool, int64_t until_ns)
 
 /* A request that has been handed to its link. */
 struct pending_request {
+    struct api *api;
     const struct api_request *request;
     struct api_link *link;
     struct nats_queue *queue;
@@ -261,7 +262,9 @@ static bool take_event(struct pending_request *pending, const struct nats_event 
     struct api_reply *reply = pending->reply;
     switch (event->kind) {
     case NATS_EVENT_REPLY:
-        return take_reply(pending, event);
+        return !api_is_of_deleted(pending->api, pending->request,
+                                  json_span(event->bytes, event->length)) &&
+               take_reply(pending, event);
     case NATS_EVENT_SENT:
         reply->outcome = OUTCOME_OK;
         return true;
@@ -420,8 +423,10 @@ enum fs_status api_send(struct api *api, const struct api_request *request, stru
 {
     int64_t begin_ns = clock_mono_ns();
     api = request->is_heartbeat ? api_for_heartbeat(api, request->region) : api;
-    struct pending_request pending = {
-        .request = request, .queue = nats_queue_open(api->pool->client), .reply = reply};
+    struct pending_request pending = {.api = api,
+                                      .request = request,
+                                      .queue = nats_queue_open(api->pool->client),
+                                      .reply = reply};
     enum fs_status status = ST_OK;
     struct err undeclared = {0};
     const struct api_moment sent = api_begin_request(api);

@@ -40,6 +40,7 @@ struct api_stream {
     int64_t born_ns;            /* the same by this machine's clock, at the earliest */
     uint64_t group;             /* a hash of its Raft group's name; 0 if none was reported */
     int64_t read_ns;            /* clock_boot_ns() before that report was requested */
+    bool is_created;            /* by a request of this process */
 };
 
 /* ---- the table; under the pool's mutex ---- */
@@ -146,12 +147,17 @@ static int64_t born_at(int64_t created_ns, int64_t server_ns, int64_t asked_ns)
     return created_ns > 0 && server_ns > 0 ? asked_ns - (server_ns - created_ns) : created_ns;
 }
 
+static uint64_t hash_group(const char *group)
+{
+    return group[0] != '\0' ? hash_text(HASH_SEED, group) | 1 : 0;
+}
+
 /* Before nats-server 2.12, a stream that an application has declared again reports a new creation time
  * when it moves. It keeps its Raft group, whose name is random, so the first time still counts. */
 static void note_report(struct api_stream *row, const char *group, int64_t created_ns,
                         int64_t server_ns, struct api_moment sent)
 {
-    uint64_t hash = group[0] != '\0' ? hash_text(HASH_SEED, group) | 1 : 0;
+    uint64_t hash = hash_group(group);
     if (hash == 0 || hash != row->group) {
         row->created_ns = created_ns;
         row->born_ns = born_at(created_ns, server_ns, sent.wall_ns);
@@ -164,6 +170,29 @@ bool api_is_younger(struct json_span info, int64_t asked_ns, int64_t since_ns)
 {
     const struct stream_info stream = stream_info_of(info);
     return born_at(stream.created_ns, stream.ts_ns, asked_ns) > since_ns;
+}
+
+bool api_is_of_deleted(struct api *api, const struct api_request *request, struct json_span reply)
+{
+    char stream[STREAM_NAME_BYTES], group[JSZ_NAME_BYTES];
+    if (request->region == NULL ||
+        !js_subject_stream(request->subject, TEXT_PARTS(JS_STREAM_INFO), stream)) {
+        return false;
+    }
+    const struct stream_info info = stream_info_of(reply);
+    if (info.is_led || stream_info_is_in(&info, request->region) ||
+        !json_get_text(info.cluster.raft_group, "", group, sizeof(group))) {
+        return false;
+    }
+    pthread_mutex_lock(&api->pool->mutex);
+    const struct api_stream *row =
+        find_row(&api->pool->streams, key_of(api->pool, api->key, request->region, stream));
+    /* A restore returns no info, so until the next read only the fence shows the old stream. */
+    bool is_replaced =
+        row != NULL && row->group != hash_group(group) &&
+        (row->created_ns > info.created_ns || (row->is_created && info.config.is_fenced));
+    pthread_mutex_unlock(&api->pool->mutex);
+    return is_replaced;
 }
 
 void api_end_request(struct api *api, const struct api_request *request,
@@ -187,6 +216,9 @@ void api_end_request(struct api *api, const struct api_request *request,
         find_row(&api->pool->streams, key_of(api->pool, api->key, request->region, stream));
     if (row != NULL && is_read && sent.boot_ns >= row->read_ns) {
         note_report(row, has_group ? group : "", info.created_ns, info.ts_ns, sent);
+    }
+    if (row != NULL && is_created) {
+        row->is_created = true;
     }
     if (row != NULL && is_created && row->since_ns != API_ANY_STREAM) {
         row->since_ns = clock_wall_ns();

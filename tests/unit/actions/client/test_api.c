@@ -152,6 +152,37 @@ static void any_other_answer_is_the_last(void **state)
     api_reply_end(&reply);
 }
 
+#define INFO(day, cluster)                                                                         \
+    "{\"config\":{},\"created\":\"2027-01-0" day "T00:00:00Z\",\"cluster\":{" cluster "}}"
+
+static void a_deleted_origin_does_not_answer_for_the_stream_that_has_its_name(void **state)
+{
+    (void)state;
+    const char *url = "nats://x", *deleted = INFO("1", "\"name\":\"rg1\",\"raft_group\":\"old\"");
+    const char *current = INFO("2", "\"name\":\"rg2\",\"raft_group\":\"new\",\"leader\":\"a\"");
+    const struct api_login login = {.region = "rg2", .urls = &url, .url_count = 1};
+    const struct api_options options = {"o", "r", &login, 1, false};
+    const struct api_request request = {.region = "rg2", .subject = "$JS.API.STREAM.INFO.A"};
+    struct api_reply reply = {0};
+    struct api *api = NULL;
+    assert_int_equal(api_open(&api, &options, NULL), ST_OK);
+    answers[0] = deleted; /* so far, it is only an origin without a leader */
+    answers[1] = NULL;
+    assert_int_equal(api_read(api, &request, &reply, NULL), ST_OK);
+    assert_true(reply.outcome == OUTCOME_OK && reply.took_ns < NS_PER_S);
+    answers[0] = current;
+    assert_int_equal(api_read(api, &request, &reply, NULL), ST_OK);
+    answers[0] = deleted;
+    answers[1] = current;
+    assert_int_equal(api_read(api, &request, &reply, NULL), ST_OK);
+    assert_string_equal(reply.body.text, current);
+    answers[1] = NULL; /* the new stream is electing a leader */
+    assert_int_equal(api_read(api, &request, &reply, NULL), ST_OK);
+    assert_int_equal(reply.outcome, OUTCOME_UNKNOWN);
+    api_reply_end(&reply);
+    api_close(api);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -160,6 +191,7 @@ int main(void)
         cmocka_unit_test(where_no_other_answers_there_is_none),
         cmocka_unit_test(only_the_first_of_several_reads_waits_long_for_a_leader),
         cmocka_unit_test(any_other_answer_is_the_last),
+        cmocka_unit_test(a_deleted_origin_does_not_answer_for_the_stream_that_has_its_name),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
