@@ -391,7 +391,8 @@ def check_redelivery(books):
             is_second_copy = delivery["id"] in books.resent and (is_tail or delivery["seq"] != ack["seq"])
             if is_second_copy or any(kill - UNSAVED_S < ack["at"] < kill + IN_FLIGHT_S for kill in books.kills):
                 continue
-            if is_stalled(books, delivery, ack) or (not is_from_old_region and is_overtaken(delivery, ack)):
+            spans_outage = is_from_old_region and delivery["at"] > outage.at
+            if is_stalled(books, delivery, ack) or (not spans_outage and is_overtaken(delivery, ack)):
                 continue
             if ack["via"] != name == delivery["via"] and delivery["seq"] >= handed_over:
                 continue

@@ -200,6 +200,12 @@ class Doctored(unittest.TestCase):
         self.add(141, "delivered", "ORDERS", **line, attempt=3, by="east")
         self.expect("redelivery ORDERS")
 
+    def test_redelivery_that_overtook_before_the_outage_is_not_the_failovers(self):
+        line = {"consumer": "a", "id": "m1", "seq": 1, "via": "ORDERS"}
+        self.add(60, "acked", "ORDERS", **line, attempt=2)
+        self.add(65, "delivered", "ORDERS", **line, attempt=1, by="west-2")
+        self.expect()
+
     def bridge(self, dropped=None):
         """ORDERS got m5 to m8 during the copy, which came from the promoted mirror. One of them may not have been acknowledged."""
         self.outage.bridged.add("ORDERS")
