@@ -42,6 +42,8 @@ def take_over(site, apps, waive=()):
         info = site.info(name)
         check(f"{name} is in west with its three replicas", (info["cluster"]["name"], info["config"]["num_replicas"]) == ("west", 3), info)
 
+
+def return_missing_server(site, apps):
     site.launch(MISSING)
     for name in REPLICATED:
         retry(f"the replicas of {name}", lambda name=name: has_all_replicas(site, name))
@@ -70,6 +72,7 @@ def observed(program):
         apps.wait_until_working()
         take_over(site, apps, waive=["G33:*"])  # that server may have had tail mirrors too
         check("the stream that died first has moved too", site.region_of("AUDIT") == "west" and len(site.payloads("AUDIT")) == 5)
+        return_missing_server(site, apps)
 
 
 def unseen(program):
@@ -82,6 +85,7 @@ def unseen(program):
         apps.wait_until_working()
         site.wait_until_saved()
         take_over(site, apps)
+        return_missing_server(site, apps)
 
 
 if __name__ == "__main__":
