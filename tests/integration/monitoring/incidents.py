@@ -58,7 +58,7 @@ def play(site, receiver, tmux):
     for part in ("# Post-mortem: stream EMAILS is full", "| notified |", "notified: pager (critical)", "| resolved |"):
         expect(f"the post-mortem has {part}", part in page)
     incidents = json.loads(export("json"))["incidents"]
-    expect("the JSON has only that incident", [row["times"]["fault"]["at"] for row in incidents] == [start], incidents)
+    expect("the JSON has only that incident", [row["times"]["fault"]["at"] for row in incidents] == [rows[0]["start"]], incidents, rows)
     expect("its note is there once", sum(NOTE in line["text"] for line in incidents[0]["log"]) == 1, incidents[0]["log"])
     replay = site.farshore("replay", "--incident", start, "--plain")
     expect("a replay shows it", replay.returncode == 0 and "EMAILS is full" in replay.stdout, replay.stdout, replay.stderr)
