@@ -126,7 +126,7 @@ class Bench:
             code, last = Run(self.scene, "flip", name, "--to", "rg1", "--confirm", "flip rg1 1", may_repeat=False).end()
             if code == 0:
                 lines = self.scene.journal(last["run"])
-                return [begun] + [next(datetime.datetime.fromisoformat(line["at"].replace("Z", "+00:00")).timestamp()
+                return [begun] + [next(datetime.datetime.fromisoformat(line["at"]).timestamp()
                                        for line in lines if line["kind"] == kind) for kind in ("intent", "answer")]
             self.scene.say("--", "run flip: %s" % last["text"])
         raise RuntimeError("no flip")

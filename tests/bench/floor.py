@@ -10,11 +10,9 @@ import os
 import time
 from collections.abc import Awaitable, Callable, Iterable
 from dataclasses import dataclass
-from typing import Any, TypeVar
+from typing import Any
 
 Json = dict[str, Any]
-Item = TypeVar("Item")
-Result = TypeVar("Result")
 
 WIDTH = 32
 POLL_S = 0.005
@@ -31,7 +29,7 @@ class Connection:
         self.numbers = itertools.count()
         self.waiting: dict[bytes, asyncio.Future[Json]] = {}
 
-    async def __aenter__(self) -> "Connection":
+    async def __aenter__(self) -> Connection:
         self.reader, self.writer = await asyncio.open_connection("127.0.0.1", self.port)
         await self.reader.readline()
         login = {"user": self.user, "pass": self.user, "verbose": False, "headers": True, "no_responders": True}
@@ -92,7 +90,7 @@ class Stream:
         return self.origin["subjects"][0].replace(">", "bench")
 
 
-async def side_by_side(work: Callable[[Item], Awaitable[Result]], items: Iterable[Item]) -> list[Result]:
+async def side_by_side[Item, Result](work: Callable[[Item], Awaitable[Result]], items: Iterable[Item]) -> list[Result]:
     slots = asyncio.Semaphore(WIDTH)
 
     async def one(item: Item) -> Result:

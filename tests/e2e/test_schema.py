@@ -6,26 +6,16 @@ import pathlib
 import re
 import shutil
 import subprocess
-import sys
 import tempfile
 import textwrap
 import unittest
 from typing import Any
 
+import jsonschema
 import labs
 import parts
+import yaml
 from servers import free_blocks
-
-DEBIAN_PYTHON = "/usr/bin/python3"
-try:
-    import jsonschema
-    import yaml
-except ImportError as missing:
-    # Debian's packages are only for Debian's interpreter, which need not be the first in $PATH.
-    if sys.executable != DEBIAN_PYTHON and os.path.exists(DEBIAN_PYTHON):
-        os.execv(DEBIAN_PYTHON, [DEBIAN_PYTHON, "-B", *sys.argv])
-    print(f"SKIP: {missing}; install python3-jsonschema and python3-yaml")
-    sys.exit(77)
 
 PROGRAM = os.environ["FARSHORE"]
 SOURCE = pathlib.Path(os.environ["FS_SOURCE_DIR"])

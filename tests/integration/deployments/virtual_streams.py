@@ -156,7 +156,8 @@ def a_stuck_source_is_reported(site):
     lag = site.checks()["lag"]
     expect("without an observer, check does not say GO", lag["result"] != "GO", lag)
     observer = site.observe()
-    retry("status to name the source", lambda: re.search(r"^also: .*source V_EAST of V_WEST.* limit", site.farshore("status").stdout, re.M), 60)
+    retry("status to name the source",
+          lambda: re.search(r"^also: .*source V_EAST of V_WEST.* limit", site.farshore("status").stdout, re.M), 60)
     expect("its cause comes first", "stream V_WEST is full" in (summary := site.json("status")["summary"]), summary)
     lag = site.checks()["lag"]
     expect("check warns too", lag["result"] == "WARN", lag)

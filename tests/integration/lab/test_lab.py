@@ -451,7 +451,7 @@ def test_here(lab):
     try:
         client.ping()
         check(False, "stall here-rg1: nothing comes")
-    except (TimeoutError, socket.timeout):
+    except TimeoutError:
         check(True, "stall here-rg1: nothing comes")
     client.close()
     client = socket.create_connection(("127.0.0.1", port), 60)
@@ -459,7 +459,7 @@ def test_here(lab):
     try:
         client.recv(1)
         check(False, "stall: a new connection is accepted and hears nothing")
-    except (TimeoutError, socket.timeout):
+    except TimeoutError:
         check(True, "stall: a new connection is accepted and hears nothing")
     lab.fault("heal", "here-rg1")
     client.settimeout(60)

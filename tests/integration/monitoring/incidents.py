@@ -21,7 +21,7 @@ NOTE = "called the mail team"
 
 
 def seconds(text):
-    return datetime.datetime.fromisoformat(text.replace("Z", "+00:00")).timestamp()
+    return datetime.datetime.fromisoformat(text).timestamp()
 
 
 def listed(site):

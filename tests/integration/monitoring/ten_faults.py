@@ -186,7 +186,7 @@ class Site(Distant, Testbed):
         if export.returncode != 0:
             return 0
         start = json.loads(export.stdout)["incidents"][0]["times"]["fault"]["at"]
-        return datetime.datetime.fromisoformat(start.replace("Z", "+00:00")).timestamp()
+        return datetime.datetime.fromisoformat(start).timestamp()
 
     def wait_until_calm(self, when):
         try:

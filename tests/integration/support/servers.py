@@ -194,7 +194,7 @@ class Client:
                     answer = self.file.read(int(words[-1]) + 2).decode()
                     if words[1].decode() == reply:  # not the late answer to an earlier request
                         return answer
-        except (TimeoutError, socket.timeout):
+        except TimeoutError:
             self.file = self.socket.makefile("rb")
             return None
 
