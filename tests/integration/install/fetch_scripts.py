@@ -13,11 +13,12 @@ SCRIPTS = pathlib.Path(__file__).resolve().parents[3] / "scripts"
 TOOLS = "awk bash chmod cp dirname find flock ln mkdir mktemp mv readlink rm sed sort tail timeout touch tr uname".split()
 KUBERNETES = "etcd kube-apiserver kube-controller-manager kube-scheduler kubectl helm"
 PINNED = re.search(r"pinned=\((.*)\)", (SCRIPTS / "servers").read_text())[1].split()
+GO_VERSION = re.search(r"readonly version=(.*)", (SCRIPTS / "fetch/go").read_text())[1]
 # A Go whose proxy lists one release after the pinned ones, and whose nats-server prints the version that was asked for.
 GO = f"""
 case $1 in
-env) echo go1.26.3 ;;
-version) echo "go version go1.26.3" ;;
+env) echo go{GO_VERSION}.3 ;;
+version) echo "go version go{GO_VERSION}.3" ;;
 list) test "$3" != -versions || echo "module v{PINNED[-1]} v2.99.1" ;;
 install)
     mkdir -p "$GOBIN"
@@ -52,18 +53,18 @@ class Scripts(unittest.TestCase):
 
     def test_a_recent_go_on_the_path_is_used(self):
         self.write_program("go", GO)
-        self.assertEqual(self.run_script("fetch/go", "version").stdout, "go version go1.26.3\n")
+        self.assertEqual(self.run_script("fetch/go", "version").stdout, f"go version go{GO_VERSION}.3\n")
 
     def test_an_old_go_is_replaced_once_by_that_of_conda_forge(self):
         self.write_program("go", "echo go1.19.8")
         self.write_conda("go", self.write_program("new-go", GO))
         for _ in range(2):
-            self.assertEqual(self.run_script("fetch/go", "version").stdout, "go version go1.26.3\n")
+            self.assertEqual(self.run_script("fetch/go", "version").stdout, f"go version go{GO_VERSION}.3\n")
         [arguments] = (self.folder / "arguments").read_text().splitlines()
-        self.assertIn("--override-channels --channel conda-forge go-nocgo=1.26", arguments)
+        self.assertIn(f"--override-channels --channel conda-forge go-nocgo={GO_VERSION}", arguments)
 
     def test_a_server_that_cannot_be_built_says_what_to_install(self):
-        self.assert_unavailable(self.run_script("servers", "2.15"), "install Go 1.26 or later")
+        self.assert_unavailable(self.run_script("servers", "2.15"), f"install Go {GO_VERSION} or later")
 
     def test_a_version_is_its_pinned_release_and_newest_finds_a_later_one(self):
         self.write_program("go", GO)
