@@ -1,6 +1,6 @@
 module farshore/lab/argocd
 
-go 1.26.0
+go 1.27.0
 
 // v3.2.12 does not compile: it calls a function that it lacks.
 require github.com/argoproj/argo-cd/v3 v3.2.11
