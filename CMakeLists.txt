@@ -1,8 +1,15 @@
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(farshore VERSION 0.8.0 LANGUAGES C
         DESCRIPTION "Terminal console for two-region NATS failover")
 
-set(CMAKE_C_STANDARD 11)
+set(FS_LEAST_GNU 16)
+set(FS_LEAST_Clang 22)
+if(CMAKE_C_COMPILER_VERSION VERSION_LESS "${FS_LEAST_${CMAKE_C_COMPILER_ID}}")
+    message(FATAL_ERROR "farshore needs GCC ${FS_LEAST_GNU} or clang ${FS_LEAST_Clang}, but ${CMAKE_C_COMPILER} is "
+                        "${CMAKE_C_COMPILER_VERSION}. Name another compiler in CC, and use an empty build folder.")
+endif()
+
+set(CMAKE_C_STANDARD 23)
 set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS ON)
 set(CMAKE_EXPORT_COMPILE_COMMANDS ON)

@@ -2,7 +2,7 @@
 # installed files.
 #
 # Install.cmake sets fs_source, fs_doc_dir and fs_data_dir. Each page is built from its source, so installing again adds nothing twice.
-cmake_policy(VERSION 3.25)
+cmake_policy(VERSION 4.4)
 
 block()
     get_filename_component(prefix "${CMAKE_INSTALL_PREFIX}/" ABSOLUTE)

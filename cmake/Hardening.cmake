@@ -12,6 +12,8 @@ target_compile_options(fs_flags INTERFACE -fmacro-prefix-map=${CMAKE_SOURCE_DIR}
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
     target_compile_options(fs_flags INTERFACE -Wlogical-op -Wduplicated-cond -Wduplicated-branches
                                               -fstack-clash-protection)
+    # An initializer zeroes the rest of a union and all padding, as with clang. Events and rows are copied whole.
+    target_compile_options(fs_flags INTERFACE -fzero-init-padding-bits=all)
     if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
         target_compile_options(fs_flags INTERFACE -fcf-protection)
     elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
@@ -37,7 +39,8 @@ if(FS_COVERAGE)
     target_compile_options(fs_flags INTERFACE --coverage -O0 -g)
     target_link_options(fs_flags INTERFACE --coverage)
 endif()
-target_link_options(fs_flags INTERFACE -Wl,-z,relro,-z,now,-z,noexecstack -pie)
+target_link_options(fs_flags INTERFACE -Wl,-z,relro,-z,now,-z,noexecstack
+                                       $<$<STREQUAL:$<TARGET_PROPERTY:TYPE>,EXECUTABLE>:-pie>)
 if(FS_STATIC)
     # musl takes a thread's stack size from the program, and otherwise gives it 128 KB.
     target_link_options(fs_flags INTERFACE -Wl,-z,stack-size=8388608,--gc-sections,--build-id)

@@ -10,6 +10,7 @@
  */
 #include "farshore/base/duration.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 #include "farshore/base/number.h"
@@ -86,8 +87,7 @@ static size_t parse_part(const char *text, size_t count, int64_t *out_ns)
         return 0;
     }
     int64_t fraction = fraction_ns(text + at - fraction_digits, fraction_digits, unit->ns);
-    if (__builtin_mul_overflow(whole, unit->ns, &whole) ||
-        __builtin_add_overflow(whole, fraction, out_ns)) {
+    if (ckd_mul(&whole, whole, unit->ns) || ckd_add(out_ns, whole, fraction)) {
         return 0;
     }
     return at + strlen(unit->name);
@@ -106,7 +106,7 @@ bool duration_parse(const char *text, size_t count, int64_t *out_ns)
     for (size_t at = 0; at < count;) {
         int64_t part = 0;
         size_t taken = parse_part(text + at, count - at, &part);
-        if (taken == 0 || __builtin_add_overflow(total, part, &total)) {
+        if (taken == 0 || ckd_add(&total, total, part)) {
             return false;
         }
         at += taken;

@@ -12,6 +12,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -260,7 +261,7 @@ int64_t dir_free_bytes(const char *dir)
     if (statvfs(dir, &disk) != 0) {
         return -1;
     }
-    return __builtin_mul_overflow(disk.f_bavail, disk.f_frsize, &bytes) ? INT64_MAX : bytes;
+    return ckd_mul(&bytes, disk.f_bavail, disk.f_frsize) ? INT64_MAX : bytes;
 }
 
 static bool is_dot(const char *name)

@@ -10,6 +10,7 @@
 #include "farshore/base/number.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -134,7 +135,7 @@ bool number_parse_bytes(const char *text, size_t count, int64_t *out)
     }
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         if (strlen(units[i]) == count - at && memcmp(units[i], text + at, count - at) == 0) {
-            return !__builtin_mul_overflow(number, INT64_C(1) << (10 * i), out);
+            return !ckd_mul(out, number, INT64_C(1) << (10 * i));
         }
     }
     *out = number;

@@ -20,7 +20,7 @@
 #include "farshore/base/system.h"
 #include "farshore/base/thread.h"
 
-static _Noreturn void child_fail(int report_fd)
+[[noreturn]] static void child_fail(int report_fd)
 {
     int cause = errno;
 
@@ -84,8 +84,8 @@ static void child_exec(const struct process_spawn *spawn, const char *dirs)
     errno = cause;
 }
 
-static _Noreturn void child_run(const struct process_spawn *spawn, const char *dirs, pid_t parent,
-                                int report_fd)
+[[noreturn]] static void child_run(const struct process_spawn *spawn, const char *dirs,
+                                   pid_t parent, int report_fd)
 {
     sigset_t none;
     struct sigaction standard = {.sa_handler = SIG_DFL};

@@ -60,7 +60,7 @@ static int open_input(const char *input)
  * A signal on the parent's exit would reach only the program, and not its children. The watchdog has a name of its own, so that
  * it survives a `pkill farshore`. It calls only what is safe after a fork in a process with threads.
  */
-static _Noreturn void run_watchdog(int fd)
+[[noreturn]] static void run_watchdog(int fd)
 {
     sigset_t all;
     char byte = 0;

@@ -191,7 +191,7 @@ int system_reopen_terminal(int fd, int flags)
 /* opendir() is not safe after fork(). A closed descriptor does not disturb the listing. */
 static bool close_listed(int first)
 {
-    _Alignas(struct dirent) char bytes[4096];
+    alignas(struct dirent) char bytes[4096];
     int dir = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     long length = -1;
     while (dir >= 0 && (length = syscall(SYS_getdents64, dir, bytes, sizeof(bytes))) > 0) {
@@ -325,7 +325,7 @@ static enum system_change change_of(const struct inotify_event *event)
 
 void system_changes_read(int fd, system_change_fn *take, void *context)
 {
-    _Alignas(struct inotify_event) char bytes[8192];
+    alignas(struct inotify_event) char bytes[8192];
     int queued = 0;
     (void)ioctl(fd, FIONREAD, &queued);
     for (ssize_t length = 1; queued > 0 && length > 0; queued -= (int)length) {

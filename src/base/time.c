@@ -5,6 +5,7 @@
  * Rules: pure; core may use all of it. int64_t nanoseconds hold the years 1677 to 2262.
  * See:   RFC 3339; tests/unit/base/test_time.c
  */
+#include <stdckdint.h>
 #include <stdio.h>
 #include <time.h>
 
@@ -97,8 +98,7 @@ bool time_parse_rfc3339(const char *text, size_t count, int64_t *out_ns)
         return false;
     }
     int64_t ns = 0;
-    if (__builtin_mul_overflow(seconds - offset_s, NS_PER_S, &ns) ||
-        __builtin_add_overflow(ns, fraction, &ns)) {
+    if (ckd_mul(&ns, seconds - offset_s, NS_PER_S) || ckd_add(&ns, ns, fraction)) {
         return false;
     }
     *out_ns = ns;

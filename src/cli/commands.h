@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CLI_COMMANDS_H
 #define FARSHORE_CLI_COMMANDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CLI_LIVE_SESSION_H
 #define FARSHORE_CLI_LIVE_SESSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <ev.h>

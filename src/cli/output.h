@@ -4,7 +4,6 @@
 #ifndef FARSHORE_CLI_OUTPUT_H
 #define FARSHORE_CLI_OUTPUT_H
 
-#include <stdbool.h>
 #include <stdio.h>
 
 #include "farshore/base/file.h"

@@ -164,7 +164,7 @@ static const struct verb_page pages[] = {
      "waits until they are Ready. Use it to warm the standby before a failover.",
      .docs = "tasks/kubernetes.md", .example = "--to rg2", .operands = "[OBJECT...]"},
 };
-_Static_assert(ARRAY_COUNT(pages) == VERBS + 1, "every verb has a page, and so has `return`");
+static_assert(ARRAY_COUNT(pages) == VERBS + 1, "every verb has a page, and so has `return`");
 
 static const struct verb_page *page_of(const char *verb)
 {

@@ -4,8 +4,6 @@
 #ifndef FARSHORE_CLI_VERB_HELP_H
 #define FARSHORE_CLI_VERB_HELP_H
 
-#include <stdbool.h>
-
 #include "commands.h"
 
 #define RETURN_SUMMARY "show how to restart the old region after a failover"

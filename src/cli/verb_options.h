@@ -7,8 +7,6 @@
 #ifndef FARSHORE_CLI_VERB_OPTIONS_H
 #define FARSHORE_CLI_VERB_OPTIONS_H
 
-#include <stdbool.h>
-
 #include "farshore/base/strbuf.h"
 #include "farshore/config/options.h"
 

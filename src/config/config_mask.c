@@ -10,6 +10,7 @@
 #include <strings.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/assert.h"
 #include "farshore/base/text.h"
 #include "farshore/net/nats_secret.h"
 
@@ -61,6 +62,7 @@ static void put_range(struct strbuf *out, const char *at, const char *end)
 /* Append a URL from its host on. In one that is_wrong, any @ ends a login, and a port may be a password. */
 static void put_url(struct strbuf *out, const char *host, const char *end, bool is_wrong)
 {
+    FS_ASSERT(host <= end);
     const char *path = find_any(host, end, "/?#");
     const char *login_end = memrchr(host, '@', (size_t)((is_wrong ? end : path) - host));
     if (login_end != NULL) {

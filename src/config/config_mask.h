@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CONFIG_CONFIG_MASK_H
 #define FARSHORE_CONFIG_CONFIG_MASK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/strbuf.h"

@@ -44,7 +44,7 @@ static bool is_plain(const char *text)
 }
 
 /* Hide what plans hide of a step, and more of each URL. */
-static void put_masked(struct strbuf *out, __typeof__(step_mask_text) *mask, const char *text,
+static void put_masked(struct strbuf *out, typeof(step_mask_text) *mask, const char *text,
                        const char *context)
 {
     struct strbuf urls, masked;

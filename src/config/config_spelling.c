@@ -4,6 +4,7 @@
  * The functions are pure, and no result quotes its input, which may come from a secret variable.
  */
 #include <ctype.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -68,8 +69,7 @@ static bool scale(const char *number, int64_t unit, int64_t *out)
         millionths = millionths * 10 + (i < places ? fraction[i] - '0' : 0);
     }
     int64_t part = unit / 1000000 * millionths + unit % 1000000 * millionths / 1000000;
-    return !__builtin_mul_overflow(value, unit, &value) &&
-           !__builtin_add_overflow(value, part, out);
+    return !ckd_mul(&value, value, unit) && !ckd_add(out, value, part);
 }
 
 static bool parse_radix(const char *digits, int radix, int64_t *out)
@@ -78,8 +78,7 @@ static bool parse_radix(const char *digits, int radix, int64_t *out)
     *out = 0;
     for (const char *at = digits; *at != '\0'; at++) {
         const char *digit = memchr(known, tolower((unsigned char)*at), (size_t)radix);
-        if (digit == NULL || __builtin_mul_overflow(*out, radix, out) ||
-            __builtin_add_overflow(*out, digit - known, out)) {
+        if (digit == NULL || ckd_mul(out, *out, radix) || ckd_add(out, *out, digit - known)) {
             return false;
         }
     }
@@ -163,7 +162,7 @@ const char *config_spelling_duration(const char *text, int64_t *out_ns)
             return "months and years vary in length; write days, such as 30d";
         }
         if (unit_ns == 0 || !scale(number, unit_ns, &part_ns) ||
-            __builtin_add_overflow(*out_ns, part_ns, out_ns)) {
+            ckd_add(out_ns, *out_ns, part_ns)) {
             return "";
         }
         text += length + strspn(text + length, " ");

@@ -65,7 +65,7 @@ static bool end_writer(struct writer *writer)
 }
 
 /* The result is valid until the next call. NULL stays NULL. */
-static const char *show(struct writer *writer, __typeof__(step_mask_text) *mask, const char *text,
+static const char *show(struct writer *writer, typeof(step_mask_text) *mask, const char *text,
                         const char *context)
 {
     if (text == NULL || writer->is_verbatim) {

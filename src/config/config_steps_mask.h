@@ -4,8 +4,6 @@
 #ifndef FARSHORE_CONFIG_CONFIG_STEPS_MASK_H
 #define FARSHORE_CONFIG_CONFIG_STEPS_MASK_H
 
-#include <stdbool.h>
-
 #include "farshore/base/strbuf.h"
 
 /* What was hidden. In both lists, each text ends with a zero byte. */

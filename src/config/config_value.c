@@ -279,7 +279,7 @@ static const char *text_problem(const char *text, size_t length)
     if (length == 0) {
         return "it is empty";
     }
-    _Static_assert(CONFIG_MAX_TEXT == 1024, "the message names the limit");
+    static_assert(CONFIG_MAX_TEXT == 1024, "the message names the limit");
     if (length > CONFIG_MAX_TEXT) {
         return "it is longer than the limit of 1024 bytes";
     }

@@ -13,7 +13,7 @@
 #include "farshore/base/array.h"
 #include "farshore/net/yaml_scan.h"
 
-_Static_assert(CONFIG_MAX_DEPTH == YAML_SCAN_MAX_DEPTH, "the scanner checks the depth");
+static_assert(CONFIG_MAX_DEPTH == YAML_SCAN_MAX_DEPTH, "the scanner checks the depth");
 
 struct config_place config_yaml_place(yaml_mark_t mark)
 {

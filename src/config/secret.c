@@ -25,23 +25,12 @@
 #define CAPITALS "ABCDEFGHIJKLMNOPQRSTUVWXYZ"
 #define VARIABLE_WORD_MOST 15
 
-/* The leak checker attaches to its own process, which an undumpable one refuses. */
-#if defined(__SANITIZE_ADDRESS__)
-#define IS_LEAK_CHECKED 1
-#elif defined(__has_feature)
-#if __has_feature(address_sanitizer)
-#define IS_LEAK_CHECKED 1
-#endif
-#endif
-#ifndef IS_LEAK_CHECKED
-#define IS_LEAK_CHECKED 0
-#endif
-
 void secret_forbid_core(void)
 {
     struct rlimit none = {0, 0};
     (void)setrlimit(RLIMIT_CORE, &none);
-#if !IS_LEAK_CHECKED
+    /* The leak checker attaches to its own process, which an undumpable one refuses. */
+#if !__has_feature(address_sanitizer)
     system_forbid_core();
 #endif
 }

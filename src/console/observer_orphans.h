@@ -7,7 +7,6 @@
 #define FARSHORE_CONSOLE_OBSERVER_ORPHANS_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_DISCOVERY_DISCOVERY_DECODE_H
 #define FARSHORE_DISCOVERY_DISCOVERY_DECODE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/discovery/discovery.h"

@@ -24,4 +24,4 @@ DRILLS(DECLARE)
 #define ADDRESS(kind) &(kind),
 const struct drill_kind *const drill_list[] = {DRILLS(ADDRESS) NULL};
 
-_Static_assert(ARRAY_COUNT(drill_list) <= DRILL_KINDS, "too many drills");
+static_assert(ARRAY_COUNT(drill_list) <= DRILL_KINDS, "too many drills");

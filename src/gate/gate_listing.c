@@ -106,7 +106,7 @@ static void describe_folder(struct page *page, uint64_t bytes, struct gate_liste
     }
 }
 
-static _Thread_local uint64_t tree_version;
+static thread_local uint64_t tree_version;
 
 static int add_version(const char *path, const struct stat *info, int kind, struct FTW *position)
 {

@@ -68,7 +68,7 @@ static bool is_needless(const struct gate_store *tree, const struct gate_stream 
     return is_found;
 }
 
-static _Thread_local uint64_t counted_bytes;
+static thread_local uint64_t counted_bytes;
 
 static int count_bytes(const char *path, const struct stat *info, int kind, struct FTW *place)
 {

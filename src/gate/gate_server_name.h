@@ -6,7 +6,6 @@
 #ifndef FARSHORE_GATE_GATE_SERVER_NAME_H
 #define FARSHORE_GATE_GATE_SERVER_NAME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/strbuf.h"

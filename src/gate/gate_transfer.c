@@ -17,7 +17,7 @@
 #include "farshore/store/store_export.h"
 #include "gate_folders_impl.h"
 
-_Static_assert(WATCHER_KEY_BYTES == SEALING_KEY_BYTES, "the request has an X25519 key");
+static_assert(WATCHER_KEY_BYTES == SEALING_KEY_BYTES, "the request has an X25519 key");
 
 struct grant {
     const struct watcher_fetch *fetch;

@@ -47,7 +47,7 @@ void gate_walk_folders(struct gate_folder_walk *walk, struct err *err)
     }
 }
 
-static _Thread_local uint64_t unshared_bytes;
+static thread_local uint64_t unshared_bytes;
 
 static int add_unshared(const char *path, const struct stat *info, int kind, struct FTW *position)
 {

@@ -8,6 +8,7 @@
 #include "farshore/replay/replay.h"
 
 #include <stdarg.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -218,7 +219,7 @@ static int64_t target_of(const struct replay *replay, const struct ui_replay_req
     if (!request->is_offset) {
         return player_mono_of(replay->player, request->ns);
     }
-    if (__builtin_add_overflow(place.mono_ns, request->ns, &mono_ns)) {
+    if (ckd_add(&mono_ns, place.mono_ns, request->ns)) {
         mono_ns = request->ns < 0 ? INT64_MIN : INT64_MAX;
     }
     return mono_ns;

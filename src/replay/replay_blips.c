@@ -9,6 +9,7 @@
  */
 #include "farshore/replay/replay_blips.h"
 
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -60,8 +61,7 @@ void replay_blips_free(struct replay_blips *blips)
 static bool is_within(int64_t a_ns, int64_t b_ns, int64_t most_ns)
 {
     int64_t apart_ns = 0;
-    return !__builtin_sub_overflow(a_ns, b_ns, &apart_ns) && apart_ns <= most_ns &&
-           apart_ns >= -most_ns;
+    return !ckd_sub(&apart_ns, a_ns, b_ns) && apart_ns <= most_ns && apart_ns >= -most_ns;
 }
 
 static bool is_near_run(const struct recording *recording, int64_t mono_ns)

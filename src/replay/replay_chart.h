@@ -4,8 +4,6 @@
 #ifndef FARSHORE_REPLAY_REPLAY_CHART_H
 #define FARSHORE_REPLAY_REPLAY_CHART_H
 
-#include <stdbool.h>
-
 #include "farshore/record/marks.h"
 #include "farshore/record/player.h"
 #include "farshore/ui/replay_view.h"

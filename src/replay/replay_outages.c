@@ -9,6 +9,7 @@
  */
 #include "replay_outages.h"
 
+#include <stdckdint.h>
 #include <string.h>
 
 #include "farshore/base/text.h"
@@ -34,8 +35,7 @@ static bool is_open(const struct grouping *grouping, int64_t calm_ns)
     int64_t calm_for_ns = 0;
 
     return grouping->unhealthy_count > 0 ||
-           (grouping->has_begun &&
-            !__builtin_sub_overflow(grouping->now_ns, grouping->calm_ns, &calm_for_ns) &&
+           (grouping->has_begun && !ckd_sub(&calm_for_ns, grouping->now_ns, grouping->calm_ns) &&
             calm_for_ns <= calm_ns);
 }
 

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_SESSION_SESSION_RECORDER_H
 #define FARSHORE_SESSION_SESSION_RECORDER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

@@ -12,8 +12,8 @@
 #include "farshore/base/text.h"
 
 /* Two keys for each region, the observer's contact and the runs; and the notice in flight. */
-_Static_assert(OUTBOX_CAPACITY > 2 * (CONFIG_MAX_REGIONS + 2) + 1,
-               "a full queue has an outdated notice");
+static_assert(OUTBOX_CAPACITY > 2 * (CONFIG_MAX_REGIONS + 2) + 1,
+              "a full queue has an outdated notice");
 
 static bool is_same_incident(const struct outbox *outbox, const struct notice *a,
                              const struct notice *b)

@@ -10,7 +10,7 @@
 #include "farshore/report/check_history.h"
 #include "tracker_impl.h"
 
-_Static_assert(READY_CHECKS_MOST <= 64, "struct check_topic has a bit for each check");
+static_assert(READY_CHECKS_MOST <= 64, "struct check_topic has a bit for each check");
 
 struct level {
     enum notice_severity severity;

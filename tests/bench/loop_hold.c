@@ -10,7 +10,6 @@
  * See:   tests/bench/full_size.py, console_turns.py
  */
 #include <dlfcn.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_TESTS_REFERENCE_H
 #define FARSHORE_TESTS_REFERENCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/events/event.h"

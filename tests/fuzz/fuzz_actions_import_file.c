@@ -14,8 +14,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 static void check_offset(FILE *file, const struct plan_import *row)
 {
     struct import_lines lines;
-    rewind(file);
-    bool is_open = import_lines_begin(&lines, file, row->offset);
+    bool is_open = fseek(file, 0, SEEK_SET) == 0 && import_lines_begin(&lines, file, row->offset);
     if (row->stream[0] != '\0' &&
         (!is_open || import_lines_next(&lines, NULL) != ST_OK ||
          json_u64(json_span_buf(&lines.line), "after_seq") != row->after_seq)) {

@@ -7,7 +7,7 @@ import pathlib
 import subprocess
 import sys
 
-FLAGS = ["-x", "c", "-std=gnu11", "-D_GNU_SOURCE", "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic",
+FLAGS = ["-x", "c", "-std=gnu23", "-D_GNU_SOURCE", "-fsyntax-only", "-Wall", "-Wextra", "-Wpedantic",
          "-Werror"]
 
 

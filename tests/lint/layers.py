@@ -71,14 +71,14 @@ LIBRARIES = {
 }
 
 # The headers of the C library that have pure functions; core_symbols.allow lists those.
-CORE_HEADERS = {"errno.h", "inttypes.h", "limits.h", "stdarg.h", "stdbool.h", "stddef.h", "stdint.h", "stdio.h",
+CORE_HEADERS = {"errno.h", "inttypes.h", "limits.h", "stdarg.h", "stdckdint.h", "stddef.h", "stdint.h", "stdio.h",
                 "stdlib.h", "string.h", "time.h"}
 
 C_LIBRARY = re.compile(
     r"(sys|net|netinet|arpa|linux)/\w+\.h|"
     r"(assert|ctype|dirent|dlfcn|endian|errno|execinfo|fcntl|fnmatch|ftw|getopt|glob|grp|iconv|ifaddrs|inttypes|"
     r"langinfo|libgen|limits|locale|malloc|math|netdb|paths|poll|pthread|pty|pwd|sched|semaphore|"
-    r"setjmp|signal|spawn|stdalign|stdarg|stdatomic|stdbool|stddef|stdint|stdio|stdlib|stdnoreturn|"
+    r"setjmp|signal|spawn|stdalign|stdarg|stdatomic|stdckdint|stddef|stdint|stdio|stdlib|stdnoreturn|"
     r"string|strings|syslog|termios|threads|time|ucontext|unistd|wchar|wctype)\.h")
 
 # Made by the module's CMakeLists.txt in its build folder.

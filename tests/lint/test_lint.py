@@ -268,7 +268,7 @@ class TidyTest(Tree):
 
     def setUp(self):
         super().setUp()
-        tool = self.put("bin/clang-tidy", '#!/bin/sh\n[ "$1" = --version ] && exit\nfor file; do :; done\n'
+        tool = self.put("bin/clang-tidy-22", '#!/bin/sh\n[ "$1" = --version ] && exit\nfor file; do :; done\n'
                                           f'echo >>{self.root}/asked\n! grep bad "$file"\n')
         tool.chmod(0o755)
         self.put("asked", "")

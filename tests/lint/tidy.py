@@ -20,6 +20,7 @@ import sys
 import time
 
 CACHE = pathlib.Path(os.environ.get("XDG_CACHE_HOME") or pathlib.Path.home() / ".cache") / "farshore" / "tidy"
+PROGRAM = "clang-tidy-22"
 KEPT_S = 30 * 24 * 3600
 ROOT = pathlib.Path.cwd()
 
@@ -65,11 +66,11 @@ def look(command, entry, settings):
 def main():
     is_quick = sys.argv[1] == "--quick"
     build, jobs, *files = sys.argv[1 + is_quick:]
-    command = ["clang-tidy", "-quiet", "-p", build] + (["--checks=-clang-analyzer-*"] if is_quick else [])
+    command = [PROGRAM, "-quiet", "-p", build] + (["--checks=-clang-analyzer-*"] if is_quick else [])
     wanted = {str(ROOT / file) for file in files}
     with open(os.path.join(build, "compile_commands.json"), encoding="utf-8") as file:
         entries = {entry["file"]: entry for entry in json.load(file) if entry["file"] in wanted}
-    version = subprocess.run(["clang-tidy", "--version"], capture_output=True, check=True).stdout
+    version = subprocess.run([PROGRAM, "--version"], capture_output=True, check=True).stdout
     settings = version + b"".join(path.read_bytes() for path in (ROOT / ".clang-tidy", ROOT / "tests/.clang-tidy") if path.exists())
     settings += b"quick" if is_quick else b""
     CACHE.mkdir(parents=True, exist_ok=True)

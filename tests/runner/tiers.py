@@ -69,7 +69,7 @@ def sanitizer_settings():
 
 
 def without_aslr():
-    """A command prefix. Some kernels map memory where the sanitizers of gcc 12 and clang 14 do not expect it."""
+    """A command prefix. Some kernels map memory where the sanitizers do not expect it."""
     prefix = ["setarch", platform.machine(), "-R"]
     return prefix if shutil.which("setarch") and subprocess.run([*prefix, "true"], capture_output=True).returncode == 0 else []
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_ACTIONS_ACK_SUBJECT_H
 #define FARSHORE_ACTIONS_ACK_SUBJECT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
 #ifndef FARSHORE_ACTIONS_API_H
 #define FARSHORE_ACTIONS_API_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #ifndef FARSHORE_ACTIONS_API_LOGINS_H
 #define FARSHORE_ACTIONS_API_LOGINS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

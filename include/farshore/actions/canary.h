@@ -7,7 +7,6 @@
 #ifndef FARSHORE_ACTIONS_CANARY_H
 #define FARSHORE_ACTIONS_CANARY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/actions/api.h"

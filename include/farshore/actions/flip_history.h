@@ -11,7 +11,6 @@
 #ifndef FARSHORE_ACTIONS_FLIP_HISTORY_H
 #define FARSHORE_ACTIONS_FLIP_HISTORY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

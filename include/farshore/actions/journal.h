@@ -12,7 +12,6 @@
 #ifndef FARSHORE_ACTIONS_JOURNAL_H
 #define FARSHORE_ACTIONS_JOURNAL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

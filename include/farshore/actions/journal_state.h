@@ -8,7 +8,6 @@
 #ifndef FARSHORE_ACTIONS_JOURNAL_STATE_H
 #define FARSHORE_ACTIONS_JOURNAL_STATE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

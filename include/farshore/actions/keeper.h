@@ -13,7 +13,6 @@
 #ifndef FARSHORE_ACTIONS_KEEPER_H
 #define FARSHORE_ACTIONS_KEEPER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/actions/api.h"

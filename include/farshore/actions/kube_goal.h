@@ -6,7 +6,6 @@
 #ifndef FARSHORE_ACTIONS_KUBE_GOAL_H
 #define FARSHORE_ACTIONS_KUBE_GOAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

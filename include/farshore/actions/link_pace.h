@@ -10,7 +10,6 @@
 #ifndef FARSHORE_ACTIONS_LINK_PACE_H
 #define FARSHORE_ACTIONS_LINK_PACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* What a direction carries at once before its bandwidth is known. */

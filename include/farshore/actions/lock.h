@@ -21,7 +21,6 @@
 #ifndef FARSHORE_ACTIONS_LOCK_H
 #define FARSHORE_ACTIONS_LOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/actions/permit.h"

@@ -9,7 +9,6 @@
 #ifndef FARSHORE_ACTIONS_OWN_REGIONS_H
 #define FARSHORE_ACTIONS_OWN_REGIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define OWN_REGIONS_MOST 16

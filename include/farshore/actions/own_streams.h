@@ -12,7 +12,6 @@
 #ifndef FARSHORE_ACTIONS_OWN_STREAMS_H
 #define FARSHORE_ACTIONS_OWN_STREAMS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/actions/api.h"

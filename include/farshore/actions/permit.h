@@ -9,7 +9,6 @@
 #ifndef FARSHORE_ACTIONS_PERMIT_H
 #define FARSHORE_ACTIONS_PERMIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

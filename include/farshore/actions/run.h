@@ -12,7 +12,6 @@
 #define FARSHORE_ACTIONS_RUN_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/actions/api.h"

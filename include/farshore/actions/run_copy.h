@@ -12,7 +12,6 @@
 #ifndef FARSHORE_ACTIONS_RUN_COPY_H
 #define FARSHORE_ACTIONS_RUN_COPY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/actions/api.h"

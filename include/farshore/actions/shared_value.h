@@ -7,7 +7,6 @@
 #ifndef FARSHORE_ACTIONS_SHARED_VALUE_H
 #define FARSHORE_ACTIONS_SHARED_VALUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/actions/api.h"

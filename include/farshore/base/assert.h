@@ -11,7 +11,7 @@
     ((condition) ? (void)0 : fs_assert_failed(#condition, __FILE__, __LINE__))
 
 /* Print the failed condition with its place on standard error and abort. Does not return. */
-void fs_assert_failed(const char *condition, const char *file, int line) __attribute__((noreturn));
+[[noreturn]] void fs_assert_failed(const char *condition, const char *file, int line);
 
 /*
  * Have something done before a failed assertion is printed; NULL for nothing.

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_BASE_CLOCK_H
 #define FARSHORE_BASE_CLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_BASE_DURATION_H
 #define FARSHORE_BASE_DURATION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

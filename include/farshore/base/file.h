@@ -8,7 +8,6 @@
 #ifndef FARSHORE_BASE_FILE_H
 #define FARSHORE_BASE_FILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>

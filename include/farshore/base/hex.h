@@ -4,7 +4,6 @@
 #ifndef FARSHORE_BASE_HEX_H
 #define FARSHORE_BASE_HEX_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

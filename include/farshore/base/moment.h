@@ -4,7 +4,6 @@
 #ifndef FARSHORE_BASE_MOMENT_H
 #define FARSHORE_BASE_MOMENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

@@ -7,8 +7,6 @@
 #ifndef FARSHORE_BASE_MOUNT_TABLE_H
 #define FARSHORE_BASE_MOUNT_TABLE_H
 
-#include <stdbool.h>
-
 /* Does this absolute path without symbolic links lead to the same place of the same file system? */
 bool mount_tables_agree(const char *one, const char *other, const char *path);
 

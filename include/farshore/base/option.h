@@ -11,7 +11,6 @@
 #ifndef FARSHORE_BASE_OPTION_H
 #define FARSHORE_BASE_OPTION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_BASE_SPAWN_H
 #define FARSHORE_BASE_SPAWN_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include "farshore/base/err.h"

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_BASE_STRBUF_H
 #define FARSHORE_BASE_STRBUF_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #define FARSHORE_BASE_SUBPROCESS_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

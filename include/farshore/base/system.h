@@ -9,7 +9,6 @@
 #define FARSHORE_BASE_SYSTEM_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/stat.h>

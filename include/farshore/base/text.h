@@ -8,7 +8,6 @@
 #ifndef FARSHORE_BASE_TEXT_H
 #define FARSHORE_BASE_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

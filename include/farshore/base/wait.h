@@ -17,7 +17,6 @@
 #define FARSHORE_BASE_WAIT_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/wait_times.h"

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_BASE_WAIT_TIMES_H
 #define FARSHORE_BASE_WAIT_TIMES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/duration.h"

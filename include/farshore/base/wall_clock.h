@@ -8,7 +8,6 @@
 #ifndef FARSHORE_BASE_WALL_CLOCK_H
 #define FARSHORE_BASE_WALL_CLOCK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* This machine's own clock, which may jump: for TLS, TSIG, signed requests and the times of files. */

@@ -11,7 +11,6 @@
 #ifndef FARSHORE_CONFIG_CONFIG_H
 #define FARSHORE_CONFIG_CONFIG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdio.h>
 

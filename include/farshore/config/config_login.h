@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CONFIG_CONFIG_LOGIN_H
 #define FARSHORE_CONFIG_CONFIG_LOGIN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* A position in the file, counted from 1; line 0 means "not given". */

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CONFIG_CONFIG_SCHEMA_H
 #define FARSHORE_CONFIG_CONFIG_SCHEMA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

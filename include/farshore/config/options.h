@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CONFIG_OPTIONS_H
 #define FARSHORE_CONFIG_OPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CONFIG_SECRET_H
 #define FARSHORE_CONFIG_SECRET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_CONFIG_STATE_FOLDER_H
 #define FARSHORE_CONFIG_STATE_FOLDER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/config/config_types.h"

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CONNECT_LOGIN_H
 #define FARSHORE_CONNECT_LOGIN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

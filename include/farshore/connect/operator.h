@@ -6,8 +6,6 @@
 #ifndef FARSHORE_CONNECT_OPERATOR_H
 #define FARSHORE_CONNECT_OPERATOR_H
 
-#include <stdbool.h>
-
 #include "farshore/actions/api.h"
 #include "farshore/config/config_types.h"
 

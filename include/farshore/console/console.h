@@ -4,8 +4,6 @@
 #ifndef FARSHORE_CONSOLE_CONSOLE_H
 #define FARSHORE_CONSOLE_CONSOLE_H
 
-#include <stdbool.h>
-
 #include "farshore/base/err.h"
 #include "farshore/config/config_types.h"
 #include "farshore/config/options.h"

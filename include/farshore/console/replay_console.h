@@ -4,8 +4,6 @@
 #ifndef FARSHORE_CONSOLE_REPLAY_CONSOLE_H
 #define FARSHORE_CONSOLE_REPLAY_CONSOLE_H
 
-#include <stdbool.h>
-
 #include "farshore/config/options.h"
 
 struct replay_options {

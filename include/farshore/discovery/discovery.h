@@ -9,7 +9,6 @@
 #ifndef FARSHORE_DISCOVERY_DISCOVERY_H
 #define FARSHORE_DISCOVERY_DISCOVERY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_DISCOVERY_DISCOVERY_TYPES_H
 #define FARSHORE_DISCOVERY_DISCOVERY_TYPES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

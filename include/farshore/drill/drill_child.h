@@ -4,7 +4,6 @@
 #ifndef FARSHORE_DRILL_DRILL_CHILD_H
 #define FARSHORE_DRILL_DRILL_CHILD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_DRILL_REPORT_H
 #define FARSHORE_DRILL_REPORT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

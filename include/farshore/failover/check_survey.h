@@ -8,7 +8,6 @@
 #define FARSHORE_FAILOVER_CHECK_SURVEY_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 
 #include "farshore/connect/operator.h"
 #include "farshore/core/guards/readiness.h"

@@ -19,8 +19,6 @@
 #ifndef FARSHORE_FAILOVER_PLAN_WAIT_H
 #define FARSHORE_FAILOVER_PLAN_WAIT_H
 
-#include <stdbool.h>
-
 #include "farshore/config/config_types.h"
 #include "farshore/config/options.h"
 #include "farshore/failover/plan_query.h"

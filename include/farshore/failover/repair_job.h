@@ -7,7 +7,6 @@
 #define FARSHORE_FAILOVER_REPAIR_JOB_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

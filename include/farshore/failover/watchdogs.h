@@ -6,7 +6,6 @@
 #ifndef FARSHORE_FAILOVER_WATCHDOGS_H
 #define FARSHORE_FAILOVER_WATCHDOGS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

@@ -17,7 +17,6 @@
 #ifndef FARSHORE_FEEDS_ACCOUNT_FEED_H
 #define FARSHORE_FEEDS_ACCOUNT_FEED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #define FARSHORE_FEEDS_ACCOUNT_SCAN_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/core/formats/jsz.h"

@@ -13,7 +13,6 @@
 #ifndef FARSHORE_FEEDS_DNS_FEED_H
 #define FARSHORE_FEEDS_DNS_FEED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,6 @@
 #ifndef FARSHORE_FEEDS_PROBE_FEED_H
 #define FARSHORE_FEEDS_PROBE_FEED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

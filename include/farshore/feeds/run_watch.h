@@ -14,7 +14,6 @@
 #ifndef FARSHORE_FEEDS_RUN_WATCH_H
 #define FARSHORE_FEEDS_RUN_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

@@ -18,7 +18,6 @@
 #ifndef FARSHORE_FEEDS_STATE_STORE_H
 #define FARSHORE_FEEDS_STATE_STORE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

@@ -21,7 +21,6 @@
 #ifndef FARSHORE_FEEDS_WRITE_PROBE_H
 #define FARSHORE_FEEDS_WRITE_PROBE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #define FARSHORE_GATE_GATE_H
 
 #include <signal.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_GATE_GATE_PROCESS_H
 #define FARSHORE_GATE_GATE_PROCESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <sys/types.h>
 

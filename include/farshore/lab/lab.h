@@ -10,7 +10,6 @@
 #ifndef FARSHORE_LAB_LAB_H
 #define FARSHORE_LAB_LAB_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

@@ -4,8 +4,6 @@
 #ifndef FARSHORE_LAB_LAB_PROGRAMS_H
 #define FARSHORE_LAB_LAB_PROGRAMS_H
 
-#include <stdbool.h>
-
 #include "farshore/base/err.h"
 
 /* How to get a nats-server, also for a user who has nothing but the two programs. */

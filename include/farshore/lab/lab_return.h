@@ -8,7 +8,6 @@
 #ifndef FARSHORE_LAB_LAB_RETURN_H
 #define FARSHORE_LAB_LAB_RETURN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

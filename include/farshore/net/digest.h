@@ -4,7 +4,6 @@
 #ifndef FARSHORE_NET_DIGEST_H
 #define FARSHORE_NET_DIGEST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #ifndef FARSHORE_NET_DNS_WIRE_H
 #define FARSHORE_NET_DNS_WIRE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
 #ifndef FARSHORE_NET_HTTP_H
 #define FARSHORE_NET_HTTP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #define FARSHORE_NET_HTTP_CALL_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_NET_HTTP_SERVER_H
 #define FARSHORE_NET_HTTP_SERVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_NET_KEY_TEXT_H
 #define FARSHORE_NET_KEY_TEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #define FARSHORE_NET_KUBE_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,7 +13,6 @@
 #ifndef FARSHORE_NET_LOOP_QUEUE_H
 #define FARSHORE_NET_LOOP_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

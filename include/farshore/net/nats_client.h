@@ -19,7 +19,6 @@
 #define FARSHORE_NET_NATS_CLIENT_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

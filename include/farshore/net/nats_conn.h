@@ -16,7 +16,6 @@
 #ifndef FARSHORE_NET_NATS_CONN_H
 #define FARSHORE_NET_NATS_CONN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_NET_NATS_CONTEXT_H
 #define FARSHORE_NET_NATS_CONTEXT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

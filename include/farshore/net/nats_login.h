@@ -4,7 +4,6 @@
 #ifndef FARSHORE_NET_NATS_LOGIN_H
 #define FARSHORE_NET_NATS_LOGIN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

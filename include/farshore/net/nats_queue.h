@@ -19,7 +19,6 @@
 #ifndef FARSHORE_NET_NATS_QUEUE_H
 #define FARSHORE_NET_NATS_QUEUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -56,7 +55,7 @@ struct nats_event {
     const char *headers; /* as nats_message_headers(), in a stream queue that keeps them */
     size_t header_bytes; /* SIZE_MAX: they are damaged */
     size_t length;
-    _Alignas(max_align_t) char bytes[]; /* the body, with a NUL after it */
+    alignas(max_align_t) char bytes[]; /* the body, with a NUL after it */
 };
 
 /* Returns NULL without memory. */

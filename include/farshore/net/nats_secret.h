@@ -6,7 +6,6 @@
 #ifndef FARSHORE_NET_NATS_SECRET_H
 #define FARSHORE_NET_NATS_SECRET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

@@ -10,7 +10,6 @@
 #ifndef FARSHORE_NET_RESOLVER_H
 #define FARSHORE_NET_RESOLVER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

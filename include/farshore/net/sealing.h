@@ -10,7 +10,6 @@
 #ifndef FARSHORE_NET_SEALING_H
 #define FARSHORE_NET_SEALING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

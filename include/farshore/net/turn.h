@@ -4,8 +4,6 @@
 #ifndef FARSHORE_NET_TURN_H
 #define FARSHORE_NET_TURN_H
 
-#include <stdbool.h>
-
 struct ev_loop;
 
 /*

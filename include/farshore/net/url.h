@@ -4,7 +4,6 @@
 #ifndef FARSHORE_NET_URL_H
 #define FARSHORE_NET_URL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

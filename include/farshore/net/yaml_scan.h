@@ -4,7 +4,6 @@
 #ifndef FARSHORE_NET_YAML_SCAN_H
 #define FARSHORE_NET_YAML_SCAN_H
 
-#include <stdbool.h>
 #include <yaml.h>
 
 #include "farshore/base/err.h"

@@ -15,7 +15,6 @@
 #define FARSHORE_PROVIDERS_PROVIDER_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_PROVIDERS_RECORD_SET_H
 #define FARSHORE_PROVIDERS_RECORD_SET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -16,7 +16,6 @@
 #ifndef FARSHORE_RECORD_PLAYER_H
 #define FARSHORE_RECORD_PLAYER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

@@ -11,7 +11,6 @@
 #ifndef FARSHORE_RECORD_RECORDER_H
 #define FARSHORE_RECORD_RECORDER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef FARSHORE_RECORD_RECORDING_H
 #define FARSHORE_RECORD_RECORDING_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_REPLAY_ASSETS_H
 #define FARSHORE_REPLAY_ASSETS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

@@ -11,7 +11,6 @@
 #ifndef FARSHORE_REPLAY_REPLAY_H
 #define FARSHORE_REPLAY_REPLAY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_REPLAY_REPLAY_BLIPS_H
 #define FARSHORE_REPLAY_REPLAY_BLIPS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/record/recording.h"

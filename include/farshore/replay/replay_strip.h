@@ -4,7 +4,6 @@
 #ifndef FARSHORE_REPLAY_REPLAY_STRIP_H
 #define FARSHORE_REPLAY_REPLAY_STRIP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_REPORT_EXPORT_H
 #define FARSHORE_REPORT_EXPORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_REPORT_PLAIN_LINES_H
 #define FARSHORE_REPORT_PLAIN_LINES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

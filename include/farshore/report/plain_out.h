@@ -6,7 +6,6 @@
 #ifndef FARSHORE_REPORT_PLAIN_OUT_H
 #define FARSHORE_REPORT_PLAIN_OUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/status.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_REPORT_PLAIN_VERDICT_H
 #define FARSHORE_REPORT_PLAIN_VERDICT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/advice/advice.h"

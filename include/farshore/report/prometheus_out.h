@@ -6,7 +6,6 @@
 #ifndef FARSHORE_REPORT_PROMETHEUS_OUT_H
 #define FARSHORE_REPORT_PROMETHEUS_OUT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

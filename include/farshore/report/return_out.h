@@ -4,7 +4,6 @@
 #ifndef FARSHORE_REPORT_RETURN_OUT_H
 #define FARSHORE_REPORT_RETURN_OUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #ifndef FARSHORE_REPORT_REVIEW_H
 #define FARSHORE_REPORT_REVIEW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_SESSION_BUS_H
 #define FARSHORE_SESSION_BUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

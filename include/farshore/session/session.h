@@ -6,7 +6,6 @@
 #ifndef FARSHORE_SESSION_SESSION_H
 #define FARSHORE_SESSION_SESSION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

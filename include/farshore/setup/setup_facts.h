@@ -10,7 +10,6 @@
 #ifndef FARSHORE_SETUP_SETUP_FACTS_H
 #define FARSHORE_SETUP_SETUP_FACTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

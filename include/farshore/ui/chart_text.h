@@ -4,7 +4,6 @@
 #ifndef FARSHORE_UI_CHART_TEXT_H
 #define FARSHORE_UI_CHART_TEXT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

@@ -4,8 +4,6 @@
 #ifndef FARSHORE_UI_CONNECTIONS_H
 #define FARSHORE_UI_CONNECTIONS_H
 
-#include <stdbool.h>
-
 struct connections;
 struct ui;
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_UI_FILM_H
 #define FARSHORE_UI_FILM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

@@ -14,7 +14,6 @@
 #ifndef FARSHORE_UI_FORM_H
 #define FARSHORE_UI_FORM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

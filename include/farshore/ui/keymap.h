@@ -9,7 +9,6 @@
 #ifndef FARSHORE_UI_KEYMAP_H
 #define FARSHORE_UI_KEYMAP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/ui/action.h"

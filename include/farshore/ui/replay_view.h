@@ -9,7 +9,6 @@
 #ifndef FARSHORE_UI_REPLAY_VIEW_H
 #define FARSHORE_UI_REPLAY_VIEW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

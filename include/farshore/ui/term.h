@@ -12,7 +12,6 @@
 #ifndef FARSHORE_UI_TERM_H
 #define FARSHORE_UI_TERM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

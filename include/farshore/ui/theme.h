@@ -19,7 +19,6 @@
 #ifndef FARSHORE_UI_THEME_H
 #define FARSHORE_UI_THEME_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -18,7 +18,6 @@
 #ifndef FARSHORE_UI_UI_H
 #define FARSHORE_UI_UI_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

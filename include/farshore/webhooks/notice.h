@@ -6,7 +6,6 @@
 #ifndef FARSHORE_WEBHOOKS_NOTICE_H
 #define FARSHORE_WEBHOOKS_NOTICE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define NOTICE_NAME_BYTES 128

@@ -28,7 +28,7 @@ struct recent_read {
 };
 
 /* This thread's last two STREAM.INFO, the newest first: a step often reads both streams of a pair. */
-static _Thread_local struct recent_read recent[2];
+static thread_local struct recent_read recent[2];
 
 static const char *region_of(const struct api *api, const char *region)
 {

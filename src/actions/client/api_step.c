@@ -75,7 +75,7 @@ enum fs_status api_check_subject(struct api *api, const char *subject, struct er
 }
 
 /* Whether this thread's last request for a step was denied. */
-static _Thread_local struct {
+static thread_local struct {
     const struct api_pool *pool;
     enum plan_kind kind;
     char why[ERR_TEXT_BYTES]; /* "": it was not denied */

@@ -14,7 +14,6 @@
 #ifndef FARSHORE_ACTIONS_RUN_GRAPH_H
 #define FARSHORE_ACTIONS_RUN_GRAPH_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #ifndef FARSHORE_ACTIONS_JOURNAL_LINE_H
 #define FARSHORE_ACTIONS_JOURNAL_LINE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/actions/journal_state.h"

@@ -4,8 +4,6 @@
 #ifndef FARSHORE_ACTIONS_JOURNAL_TEXT_H
 #define FARSHORE_ACTIONS_JOURNAL_TEXT_H
 
-#include <stdbool.h>
-
 #include "farshore/core/util/json.h"
 
 /*

@@ -9,7 +9,7 @@
 
 void plan_hash_text(const struct strbuf *text, char out[PLAN_HASH_BYTES])
 {
-    _Static_assert(PLAN_HASH_BYTES >= DIGEST_HEX_BYTES, "a plan's hash is a whole SHA-256");
+    static_assert(PLAN_HASH_BYTES >= DIGEST_HEX_BYTES, "a plan's hash is a whole SHA-256");
     if (text->has_failed || !digest_hex(text->text, text->length, out)) {
         out[0] = '\0';
     }

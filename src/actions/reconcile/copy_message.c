@@ -11,6 +11,7 @@
 #include "copy_message.h"
 
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
@@ -134,8 +135,7 @@ int64_t copy_expires_ns(const struct stream_message *message, int64_t max_age_ns
         life_ns = 0;
     }
     life_ns = life_ns == 0 || (max_age_ns > 0 && max_age_ns < life_ns) ? max_age_ns : life_ns;
-    return life_ns > 0 && !__builtin_add_overflow(message->at_ns, life_ns, &expires_ns) ? expires_ns
-                                                                                        : 0;
+    return life_ns > 0 && !ckd_add(&expires_ns, message->at_ns, life_ns) ? expires_ns : 0;
 }
 
 bool copy_make_republished_id(const struct stream_message *message, char out[COPY_ID_BYTES])

@@ -4,8 +4,6 @@
 #ifndef FARSHORE_ACTIONS_REPLAYED_H
 #define FARSHORE_ACTIONS_REPLAYED_H
 
-#include <stdbool.h>
-
 #include "actions/streams/stream_reader.h"
 
 #define REPLAYED_MOST 10000 /* messages that are remembered */

@@ -22,7 +22,7 @@
 #define SLOTS (4 * PLAN_TAIL_SUBJECTS) /* hash table size; a power of two */
 #define WORKERS 32
 
-_Static_assert(PLAN_TAIL_SUBJECTS < COPY_LABELS, "each row needs a label");
+static_assert(PLAN_TAIL_SUBJECTS < COPY_LABELS, "each row needs a label");
 
 struct counter {
     struct plan_tail *tail;

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_ACTIONS_BUCKET_H
 #define FARSHORE_ACTIONS_BUCKET_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* config is a stream config in JSON. */

@@ -9,7 +9,6 @@
 #define FARSHORE_ACTIONS_MOVE_SPACE_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

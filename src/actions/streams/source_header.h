@@ -7,7 +7,6 @@
 #ifndef FARSHORE_ACTIONS_SOURCE_HEADER_H
 #define FARSHORE_ACTIONS_SOURCE_HEADER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

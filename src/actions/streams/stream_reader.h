@@ -10,7 +10,6 @@
 #ifndef FARSHORE_ACTIONS_STREAM_READER_H
 #define FARSHORE_ACTIONS_STREAM_READER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CLI_COMPLETION_COMPLETION_H
 #define FARSHORE_CLI_COMPLETION_COMPLETION_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "cli/commands.h"

@@ -7,8 +7,6 @@
 #ifndef FARSHORE_CONSOLE_FORMS_H
 #define FARSHORE_CONSOLE_FORMS_H
 
-#include <stdbool.h>
-
 #include "farshore/base/err.h"
 #include "farshore/ui/action.h"
 #include "farshore/ui/form.h"

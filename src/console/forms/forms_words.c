@@ -15,9 +15,9 @@
 #include "farshore/core/views/view.h"
 #include "forms_impl.h"
 
-_Static_assert(sizeof(((struct ask *)NULL)->given) >= (size_t)ACTION_WORDS_BYTES,
-               "the marked streams must fit");
-_Static_assert(ACTION_STREAMS_MOST <= PLAN_STREAMS_MOST, "a plan must take every marked stream");
+static_assert(sizeof(((struct ask *)NULL)->given) >= (size_t)ACTION_WORDS_BYTES,
+              "the marked streams must fit");
+static_assert(ACTION_STREAMS_MOST <= PLAN_STREAMS_MOST, "a plan must take every marked stream");
 
 /* Parse a leading "WORD A,B " in place, if there is one. Returns the remaining text. */
 static char *take_list(const char *word, const char **rows, size_t *count, size_t most, char *words)

@@ -555,8 +555,8 @@ static void apply_past_incident(struct model *model, const struct event *any)
     }
 }
 
-_Static_assert(ARRAY_COUNT(((struct evt_past_incident *)NULL)->after_ns) == STAGES,
-               "a time for each stage");
+static_assert(ARRAY_COUNT(((struct evt_past_incident *)NULL)->after_ns) == STAGES,
+              "a time for each stage");
 
 static const struct event_field past_incident_fields[] = {
     KEY_TEXT("region", past_incident.region),

@@ -6,6 +6,7 @@
  * Rules: a line of members always has the type, keys and reporter, so it is readable on its own.
  * See:   docs/develop/stored-formats.md "Recording"; tests/unit/core/codec/test_event_delta.c
  */
+#include <stdckdint.h>
 #include <string.h>
 
 #include "delta_impl.h"
@@ -36,7 +37,7 @@ static bool steps_between(const struct delta_record *record, const struct event 
     int64_t before = (int64_t)delta_expected(record, row, event->mono_ns);
     memcpy(&now, (const char *)event + row->offset, sizeof(now));
     bool is_far = row->kind == FIELD_U64 && (before < 0) != (now < 0);
-    if (is_far || __builtin_sub_overflow(now, before, &apart) || apart % row->step != 0) {
+    if (is_far || ckd_sub(&apart, now, before) || apart % row->step != 0) {
         return false;
     }
     *out = apart / row->step;

@@ -483,8 +483,8 @@ static const struct event_info events[] = {
     KUBE_EVENT(EVT_KUBE_SECRET_STORE, secret_store, apply_object),
 };
 
-_Static_assert(EVT_KUBE_SECRET_STORE - EVT_KUBE_NODE == KUBE_STORES - 1,
-               "one store for each object's event type");
+static_assert(EVT_KUBE_SECRET_STORE - EVT_KUBE_NODE == KUBE_STORES - 1,
+              "one store for each object's event type");
 
 const struct source source_kube = {
     EVENTS(events),

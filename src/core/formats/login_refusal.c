@@ -7,7 +7,6 @@
  */
 #include "farshore/core/formats/login_refusal.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <string.h>
 

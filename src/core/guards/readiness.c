@@ -80,7 +80,7 @@ READY_CHECKS(DECLARE)
 #define ADDRESS(check) &(check),
 static const struct ready_check_def *const checks[] = {READY_CHECKS(ADDRESS)};
 #define CHECKS ARRAY_COUNT(checks)
-_Static_assert(CHECKS <= READY_CHECKS_MOST, "a report has room for every check");
+static_assert(CHECKS <= READY_CHECKS_MOST, "a report has room for every check");
 
 static const char *const result_words[] = {"GO", "WARN", "UNKNOWN", "STOP"};
 const struct name_table names_ready_result = {result_words, 4};

@@ -38,7 +38,7 @@
     (STOPS_WRITES | BIT(PHASE_MIRRORS) | BIT(PHASE_NUDGE) | BIT(PHASE_REPAIR) |                    \
      BIT(PHASE_OWN_STREAMS))
 #define ELECTS_META_LEADER (BIT(PHASE_LEADER) | BIT(PHASE_QUORUM) | BIT(PHASE_PEERS))
-_Static_assert(PHASES <= 64, "a set of phases has 64 bits");
+static_assert(PHASES <= 64, "a set of phases has 64 bits");
 
 uint32_t run_number(const struct run_row *run)
 {

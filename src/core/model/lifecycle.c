@@ -143,7 +143,7 @@ static const struct life_transition transitions[] = {
 };
 /* clang-format on */
 
-_Static_assert(VERBS <= 32, "a bit for each verb");
+static_assert(VERBS <= 32, "a bit for each verb");
 
 enum stream_role stream_role_of(const struct strategy *strategy, struct json_span config)
 {

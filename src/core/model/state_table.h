@@ -11,7 +11,6 @@
 #ifndef FARSHORE_CORE_STATE_TABLE_H
 #define FARSHORE_CORE_STATE_TABLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_CORE_STREAM_TRAITS_H
 #define FARSHORE_CORE_STREAM_TRAITS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* Read once for each config, because views need them for thousands of streams. 0 is no limit. */

@@ -13,7 +13,7 @@ const struct problem_kind *const problem_kinds[] = {
 #undef PROBLEM
         NULL};
 
-_Static_assert(ARRAY_COUNT(problem_kinds) <= 64, "a set of kinds has 64 bits");
+static_assert(ARRAY_COUNT(problem_kinds) <= 64, "a set of kinds has 64 bits");
 
 uint64_t problem_kind_bit(const struct problem_kind *kind)
 {

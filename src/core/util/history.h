@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_HISTORY_H
 #define FARSHORE_CORE_HISTORY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"

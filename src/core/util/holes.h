@@ -4,7 +4,6 @@
 #ifndef FARSHORE_CORE_HOLES_H
 #define FARSHORE_CORE_HOLES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct holes_side {

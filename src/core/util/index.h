@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_INDEX_H
 #define FARSHORE_CORE_INDEX_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"

@@ -6,7 +6,7 @@
  */
 #include "farshore/core/util/json_limit.h"
 
-_Static_assert(JSON_DEPTH == 64, "JSON_TOO_DEEP names the limit");
+static_assert(JSON_DEPTH == 64, "JSON_TOO_DEEP names the limit");
 
 bool json_is_too_deep(struct json_span value)
 {

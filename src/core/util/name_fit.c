@@ -7,7 +7,6 @@
  */
 #include "farshore/core/util/name_fit.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

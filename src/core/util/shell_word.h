@@ -5,7 +5,6 @@
 #ifndef FARSHORE_CORE_SHELL_WORD_H
 #define FARSHORE_CORE_SHELL_WORD_H
 
-#include <stdbool.h>
 #include <string.h>
 
 /* Does a shell leave the word alone, and does no command take it for an option? */

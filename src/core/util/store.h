@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_STORE_H
 #define FARSHORE_CORE_STORE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_CORE_UTIL_WILDCARD_H
 #define FARSHORE_CORE_UTIL_WILDCARD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The length of the first token. */

@@ -11,7 +11,7 @@
 #define CURSOR_BASE ((size_t)KUBE_OBJECTS_MOST + 1)
 #define REFRESH_SLACK_NS (5 * NS_PER_S) /* for the controller's queue and for clock skew */
 
-_Static_assert(CURSOR_BASE <= UINT32_MAX / CURSOR_BASE, "two positions fit into a 32-bit cursor");
+static_assert(CURSOR_BASE <= UINT32_MAX / CURSOR_BASE, "two positions fit into a 32-bit cursor");
 
 bool kube_next_match(const struct model *model, struct kube_pair pair, enum kube_store store,
                      size_t *cursor, struct kube_match *out)

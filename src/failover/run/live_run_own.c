@@ -138,7 +138,7 @@ void live_run_own_end(struct live_run *live)
     }
     size_t length = strlen(live->report.text);
     if (live->own.note[0] != '\0') {
-        (void)snprintf(live->report.text + length, sizeof(live->report.text) - length, "; %s",
+        (void)snprintf(live->report.text + length, sizeof(live->report.text) - length, "; %.500s",
                        live->own.note);
     }
 }

@@ -100,7 +100,7 @@ struct account_link *account_next_link(const struct account_feed *feed, int acco
 bool account_send(struct account_link *link, const char *subject, const char *body,
                   struct account_tag tag)
 {
-    _Static_assert(sizeof(tag) <= NATS_TAG_BYTES, "the tag fits into a request");
+    static_assert(sizeof(tag) <= NATS_TAG_BYTES, "the tag fits into a request");
     const struct nats_request_options options = {.tag = &tag, .tag_bytes = sizeof(tag)};
     return nats_request_send(&link->nats, &(struct nats_outgoing){.subject = subject, .body = body},
                              &options, NULL) == ST_OK;

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_SRC_FEEDS_SURVEY_DECODE_H
 #define FARSHORE_SRC_FEEDS_SURVEY_DECODE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

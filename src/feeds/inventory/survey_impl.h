@@ -4,7 +4,6 @@
 #ifndef FARSHORE_SRC_FEEDS_SURVEY_IMPL_H
 #define FARSHORE_SRC_FEEDS_SURVEY_IMPL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_FEEDS_KUBE_KNOWN_H
 #define FARSHORE_FEEDS_KUBE_KNOWN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -11,7 +11,6 @@
 #ifndef FARSHORE_SRC_FEEDS_OWN_ROUTE_H
 #define FARSHORE_SRC_FEEDS_OWN_ROUTE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

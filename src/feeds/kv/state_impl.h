@@ -9,7 +9,6 @@
 #define FARSHORE_SRC_FEEDS_STATE_IMPL_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <ev.h>

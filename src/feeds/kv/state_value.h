@@ -10,7 +10,6 @@
 #ifndef FARSHORE_SRC_FEEDS_STATE_VALUE_H
 #define FARSHORE_SRC_FEEDS_STATE_VALUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_SRC_FEEDS_WRITE_IMPL_H
 #define FARSHORE_SRC_FEEDS_WRITE_IMPL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <ev.h>

@@ -7,8 +7,6 @@
  */
 #include "certificates.h"
 
-#include <stdbool.h>
-
 #include <openssl/pem.h>
 #include <openssl/x509v3.h>
 

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_LAB_JWT_H
 #define FARSHORE_LAB_JWT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_AUDIT_H
 #define FARSHORE_LAB_AUDIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_CLIENT_H
 #define FARSHORE_LAB_CLIENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/socket.h>
 #include <sys/un.h>

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_MONITOR_H
 #define FARSHORE_LAB_MONITOR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/strbuf.h"

@@ -8,7 +8,6 @@
 #define FARSHORE_LAB_SUPERVISOR_H
 
 #include <ev.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
@@ -132,7 +131,7 @@ void supervisor_update_ports(struct supervisor *supervisor);
 /* nodes.c: start, end and signal servers. */
 enum fs_status node_start(struct supervisor *supervisor, int index, struct err *err);
 void node_end(struct supervisor *supervisor, int index, int signal_number);
-bool node_signal(struct supervisor *supervisor, int node, int signal_number);
+bool node_signal(struct supervisor *supervisor, int index, int signal_number);
 /* Delay each write to a file until the server exits; 0 ends that. */
 enum fs_status node_slow_down(struct supervisor *supervisor, int index, int64_t delay_ms,
                               struct err *err);

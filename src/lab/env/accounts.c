@@ -98,7 +98,7 @@ static const char *const bucket_subjects[] = {
     JS_ACK "KV_FARSHORE_STATE.>",
 };
 #define BUCKET_SUBJECTS ARRAY_COUNT(bucket_subjects)
-_Static_assert(LAB_ORIGINS_MAX + 6 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
+static_assert(LAB_ORIGINS_MAX + 6 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");
 
 static struct lab_user observe_user(int number)
 {

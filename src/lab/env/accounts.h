@@ -6,7 +6,6 @@
 #ifndef FARSHORE_LAB_ACCOUNTS_H
 #define FARSHORE_LAB_ACCOUNTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/core/formats/account_shares.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_DISK_H
 #define FARSHORE_LAB_DISK_H
 
-#include <stdbool.h>
 #include <sys/types.h>
 
 #include <ev.h>

@@ -13,7 +13,6 @@
 #ifndef FARSHORE_LAB_LAYOUT_H
 #define FARSHORE_LAB_LAYOUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "accounts.h"

@@ -5,7 +5,6 @@
 #ifndef FARSHORE_LAB_PROCESS_H
 #define FARSHORE_LAB_PROCESS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <sys/types.h>
 

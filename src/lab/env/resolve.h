@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_RESOLVE_H
 #define FARSHORE_LAB_RESOLVE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define RESOLVE_BYTES 256

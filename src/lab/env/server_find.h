@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_SERVER_FIND_H
 #define FARSHORE_LAB_SERVER_FIND_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

@@ -8,8 +8,6 @@
 #ifndef FARSHORE_LAB_KUBE_ADDON_H
 #define FARSHORE_LAB_KUBE_ADDON_H
 
-#include <stdbool.h>
-
 #include "site.h"
 
 #define LAB_KUBE_ADDON_PROCESSES 3

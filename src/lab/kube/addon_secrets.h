@@ -7,7 +7,6 @@
 #ifndef FARSHORE_LAB_KUBE_ADDON_SECRETS_H
 #define FARSHORE_LAB_KUBE_ADDON_SECRETS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "site.h"

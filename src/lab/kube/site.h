@@ -6,8 +6,6 @@
 #ifndef FARSHORE_LAB_KUBE_SITE_H
 #define FARSHORE_LAB_KUBE_SITE_H
 
-#include <stdbool.h>
-
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/net/kube.h"

@@ -9,7 +9,6 @@
 #ifndef FARSHORE_LAB_FLOW_H
 #define FARSHORE_LAB_FLOW_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/uio.h>

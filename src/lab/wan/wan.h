@@ -7,7 +7,6 @@
 #ifndef FARSHORE_LAB_WAN_H
 #define FARSHORE_LAB_WAN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

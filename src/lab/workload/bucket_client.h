@@ -10,7 +10,6 @@
 #ifndef FARSHORE_LAB_BUCKET_CLIENT_H
 #define FARSHORE_LAB_BUCKET_CLIENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <nats/nats.h>

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_LAB_BUCKET_LEDGER_H
 #define FARSHORE_LAB_BUCKET_LEDGER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define BUCKET_ENTRIES 1024

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_PROVISION_API_H
 #define FARSHORE_LAB_PROVISION_API_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

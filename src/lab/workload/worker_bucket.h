@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_WORKER_BUCKET_H
 #define FARSHORE_LAB_WORKER_BUCKET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "bucket_client.h"

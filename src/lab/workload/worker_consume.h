@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_WORKER_CONSUME_H
 #define FARSHORE_LAB_WORKER_CONSUME_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "lab/env/accounts.h"

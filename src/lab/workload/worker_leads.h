@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_WORKER_LEADS_H
 #define FARSHORE_LAB_WORKER_LEADS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/util/json_out.h"

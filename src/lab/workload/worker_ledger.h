@@ -7,7 +7,6 @@
 #ifndef FARSHORE_LAB_WORKER_LEDGER_H
 #define FARSHORE_LAB_WORKER_LEDGER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #define FARSHORE_LAB_WORKER_LINK_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <nats/nats.h>

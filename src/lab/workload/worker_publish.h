@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_WORKER_PUBLISH_H
 #define FARSHORE_LAB_WORKER_PUBLISH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

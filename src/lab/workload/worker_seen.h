@@ -4,7 +4,6 @@
 #ifndef FARSHORE_LAB_WORKER_SEEN_H
 #define FARSHORE_LAB_WORKER_SEEN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
  */
 #include "farshore/net/http_request.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 /* The length of the run of printable ASCII, without spaces, at the start of text. */

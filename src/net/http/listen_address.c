@@ -6,7 +6,6 @@
 #include "farshore/net/listen_address.h"
 
 #include <arpa/inet.h>
-#include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
 

@@ -6,8 +6,6 @@
 #ifndef FARSHORE_NET_KUBECONFIG_H
 #define FARSHORE_NET_KUBECONFIG_H
 
-#include <stdbool.h>
-
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 

@@ -7,8 +7,6 @@
 #ifndef FARSHORE_SRC_NET_NATS_CONTEXT_VALUE_H
 #define FARSHORE_SRC_NET_NATS_CONTEXT_VALUE_H
 
-#include <stdbool.h>
-
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 

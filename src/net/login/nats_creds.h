@@ -4,8 +4,6 @@
 #ifndef FARSHORE_SRC_NET_NATS_CREDS_H
 #define FARSHORE_SRC_NET_NATS_CREDS_H
 
-#include <stdbool.h>
-
 #include <nats/nats.h>
 
 #include "farshore/core/formats/validity.h"

@@ -12,7 +12,6 @@
 #include <arpa/inet.h>
 #include <dlfcn.h>
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 
@@ -37,10 +36,10 @@ static pthread_mutex_t locks[61];
 #ifdef FS_STATIC
 #define REPLACED(name) __wrap_##name
 #define FIND(pointer, name) ((pointer) = __real_##name)
-extern __typeof__(SSL_read) __wrap_SSL_read, __real_SSL_read;
-extern __typeof__(SSL_write) __wrap_SSL_write, __real_SSL_write;
-extern __typeof__(SSL_get_error) __wrap_SSL_get_error, __real_SSL_get_error;
-extern __typeof__(SSL_CTX_set_default_verify_paths) __wrap_SSL_CTX_set_default_verify_paths;
+extern typeof(SSL_read) __wrap_SSL_read, __real_SSL_read;
+extern typeof(SSL_write) __wrap_SSL_write, __real_SSL_write;
+extern typeof(SSL_get_error) __wrap_SSL_get_error, __real_SSL_get_error;
+extern typeof(SSL_CTX_set_default_verify_paths) __wrap_SSL_CTX_set_default_verify_paths;
 #else
 #define REPLACED(name) name
 #define FIND(pointer, name) (*(void **)&(pointer) = dlsym(RTLD_NEXT, #name))
@@ -77,7 +76,7 @@ static void send_server_name(const SSL *seen)
     (void)SSL_set_tlsext_host_name(connection.ssl, is_name ? host : NULL);
 }
 
-static _Thread_local bool was_refused;
+static thread_local bool was_refused;
 
 bool nats_tls_take_refusal(void)
 {
@@ -147,7 +146,7 @@ int REPLACED(SSL_CTX_set_default_verify_paths)(SSL_CTX *ctx)
  * Why this thread's last call failed, read under the lock. A moment later the connection may hold the
  * other thread's reason, and a writer would then wait for data instead of room.
  */
-static _Thread_local struct {
+static thread_local struct {
     const SSL *ssl;
     int error;
 } failure;

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_SRC_NET_NATS_OPTIONS_H
 #define FARSHORE_SRC_NET_NATS_OPTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include <nats/nats.h>

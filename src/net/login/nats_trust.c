@@ -11,7 +11,6 @@
 #include "nats_trust.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <sys/stat.h>
 
 #include <openssl/err.h>

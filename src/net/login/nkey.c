@@ -9,7 +9,6 @@
  */
 #include "nkey.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <string.h>
 

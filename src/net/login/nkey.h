@@ -4,7 +4,6 @@
 #ifndef FARSHORE_SRC_NET_NKEY_H
 #define FARSHORE_SRC_NET_NKEY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #define NKEY_TEXT_BYTES 64 /* a seed's 58 characters and the NUL, rounded up */

@@ -41,7 +41,7 @@ struct loop_queue_batch {
     size_t text_used;
     size_t text_bytes;
     struct loop_queue_message message;
-    _Alignas(max_align_t) unsigned char data[LOOP_QUEUE_DATA_BYTES]; /* of the message */
+    alignas(max_align_t) unsigned char data[LOOP_QUEUE_DATA_BYTES]; /* of the message */
     struct event events[];
 };
 

@@ -40,13 +40,13 @@
 struct posted_result {
     uint64_t id;
     int64_t rtt_ns;
-    _Alignas(max_align_t) unsigned char data[NATS_RESULT_BYTES];
+    alignas(max_align_t) unsigned char data[NATS_RESULT_BYTES];
 };
 
-_Static_assert(sizeof(struct posted_result) <= LOOP_QUEUE_DATA_BYTES &&
-                   sizeof(struct nats_link_status) <= LOOP_QUEUE_DATA_BYTES &&
-                   sizeof(struct nats_error) <= LOOP_QUEUE_DATA_BYTES,
-               "the bridge must be able to carry each of them");
+static_assert(sizeof(struct posted_result) <= LOOP_QUEUE_DATA_BYTES &&
+                  sizeof(struct nats_link_status) <= LOOP_QUEUE_DATA_BYTES &&
+                  sizeof(struct nats_error) <= LOOP_QUEUE_DATA_BYTES,
+              "the bridge must be able to carry each of them");
 
 /* ---- the table: under the mutex ---- */
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_SRC_NET_NATS_PUBLISH_H
 #define FARSHORE_SRC_NET_NATS_PUBLISH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include <nats/nats.h>

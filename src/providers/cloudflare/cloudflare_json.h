@@ -6,7 +6,6 @@
 #ifndef FARSHORE_PROVIDERS_CLOUDFLARE_JSON_H
 #define FARSHORE_PROVIDERS_CLOUDFLARE_JSON_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -5,7 +5,6 @@
 #define FARSHORE_PROVIDERS_DNS_CALL_H
 
 #include <stdatomic.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

@@ -6,7 +6,6 @@
  */
 #include "tsig_key.h"
 
-#include <stdbool.h>
 #include <string.h>
 #include <strings.h>
 

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_PROVIDERS_ROUTE53_XML_H
 #define FARSHORE_PROVIDERS_ROUTE53_XML_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_PROVIDERS_SIGV4_H
 #define FARSHORE_PROVIDERS_SIGV4_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_RECORD_ARENA_H
 #define FARSHORE_RECORD_ARENA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/alloc.h"

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_RECORD_ENTRY_H
 #define FARSHORE_RECORD_ENTRY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_RECORD_SPAN_H
 #define FARSHORE_RECORD_SPAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "entry.h"

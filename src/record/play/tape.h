@@ -4,7 +4,6 @@
 #ifndef FARSHORE_RECORD_TAPE_H
 #define FARSHORE_RECORD_TAPE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/core/events/event.h"

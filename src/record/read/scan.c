@@ -7,6 +7,7 @@
  * Rules: an entry counts only if its frame is where it claims. Skipped bytes are reported.
  * See:   docs/develop/stored-formats.md "Recording"; tests/unit/record/read/test_damage.c
  */
+#include <stdckdint.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -233,8 +234,8 @@ static void compare(struct recording *recording, const struct recording_frame *b
     }
     int64_t passed_ns = 0;
     int64_t wall_ns = 0;
-    if (__builtin_sub_overflow(after->first_mono_ns, before->last_mono_ns, &passed_ns) ||
-        __builtin_sub_overflow(after->first_at_ns, before->last_at_ns, &wall_ns) || passed_ns < 0) {
+    if (ckd_sub(&passed_ns, after->first_mono_ns, before->last_mono_ns) ||
+        ckd_sub(&wall_ns, after->first_at_ns, before->last_at_ns) || passed_ns < 0) {
         problems_add(&recording->problems, "time goes back before frame %llu", number);
     } else if (passed_ns > LEAP_NS) {
         problems_add(&recording->problems, "a gap of %lld s before frame %llu",

@@ -8,7 +8,6 @@
 #define FARSHORE_RECORD_RELAY_H
 
 #include <pthread.h>
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/status.h"

@@ -7,7 +7,6 @@
  */
 #include "farshore/report/markdown.h"
 
-#include <stdbool.h>
 #include <string.h>
 
 static bool is_word(char c)

@@ -4,6 +4,8 @@
 #ifndef FARSHORE_REPORT_REVIEW_IMPL_H
 #define FARSHORE_REPORT_REVIEW_IMPL_H
 
+#include <stdckdint.h>
+
 #include "farshore/base/duration.h"
 #include "farshore/report/review.h"
 
@@ -71,7 +73,7 @@ static inline bool is_set(struct instant instant)
 static inline int64_t time_apart(int64_t later_ns, int64_t earlier_ns)
 {
     int64_t apart_ns = 0;
-    bool is_beyond = __builtin_sub_overflow(later_ns, earlier_ns, &apart_ns);
+    bool is_beyond = ckd_sub(&apart_ns, later_ns, earlier_ns);
     return !is_beyond ? apart_ns : later_ns < earlier_ns ? INT64_MIN : INT64_MAX;
 }
 

@@ -13,7 +13,7 @@
 
 void plan_estimate(const struct plan *plan, struct estimate *out)
 {
-    _Static_assert(ESTIMATE_STREAMS == RUN_PARALLEL_DEFAULT, "estimate with the limit of a run");
+    static_assert(ESTIMATE_STREAMS == RUN_PARALLEL_DEFAULT, "estimate with the limit of a run");
     estimate_plan(plan, &estimate_default_limits, alloc_heap(), out);
 }
 

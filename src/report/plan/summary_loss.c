@@ -4,6 +4,8 @@
  * Rules: an unknown loss is called unknown, and a loss is only called temporary if it can be recovered.
  * See:   tests/unit/report/plan/test_plan_summary.c
  */
+#include <stdckdint.h>
+
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/util/json_decode.h"
@@ -37,7 +39,7 @@ static struct deleted count_deleted(const struct plan *plan)
             lost = allowance_add(&all.unseen, plan->streams[i].loss.unseen, lost);
         }
         if (all.unrecoverable < 0 || lost < 0 ||
-            __builtin_add_overflow(all.unrecoverable, lost, &all.unrecoverable)) {
+            ckd_add(&all.unrecoverable, all.unrecoverable, lost)) {
             all.unrecoverable = -1;
         }
     }

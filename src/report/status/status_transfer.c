@@ -1,6 +1,7 @@
 /*
  * status_transfer.c - the data transfer across the gateways and its cost, in `status`.
  */
+#include <stdckdint.h>
 #include <stdio.h>
 
 #include "farshore/base/duration.h"
@@ -118,8 +119,8 @@ static struct metric_row read_transfer(const struct model *model, size_t i)
     view_transfer(model, i, &view);
     bool is_known = view.trust == TRUST_OK;
     int64_t nanos = 0; /* printed like seconds, with nine decimals */
-    bool has_cost = is_known && view.month_micros >= 0 &&
-                    !__builtin_mul_overflow(view.month_micros, NANOS_PER_MICRO, &nanos);
+    bool has_cost =
+        is_known && view.month_micros >= 0 && !ckd_mul(&nanos, view.month_micros, NANOS_PER_MICRO);
     return (struct metric_row){
         .labels = {{"from", "to"}, {view.from, view.to}},
         .samples = {prom_count(view.watched_bytes),

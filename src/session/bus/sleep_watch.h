@@ -6,7 +6,6 @@
 #ifndef FARSHORE_SESSION_SLEEP_WATCH_H
 #define FARSHORE_SESSION_SLEEP_WATCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sleep_watch {

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_UI_PRIVATE_ADVICE_WORDS_H
 #define FARSHORE_UI_PRIVATE_ADVICE_WORDS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 /*

@@ -29,7 +29,7 @@ static const char *const prompt_words[] = {
     [PROMPT_MARK] = "mark",
 };
 
-_Static_assert(ARRAY_COUNT(prompt_words) == UI_PROMPTS, "a word is missing");
+static_assert(ARRAY_COUNT(prompt_words) == UI_PROMPTS, "a word is missing");
 
 /* ---- theme, keymap and commands: saved by name and hash ---- */
 

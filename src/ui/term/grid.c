@@ -203,7 +203,7 @@ void grid_dump_roles(const struct grid *grid, struct strbuf *out)
 {
     static const char letters[] = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ";
 
-    _Static_assert(ROLES < sizeof(letters), "a letter for each role");
+    static_assert(ROLES < sizeof(letters), "a letter for each role");
     for (int y = 0; y < grid->rows; y++) {
         for (int x = 0; x < grid->cols; x++) {
             strbuf_put(out, grid_cell(grid, x, y)->text);

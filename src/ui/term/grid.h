@@ -9,7 +9,6 @@
 #ifndef FARSHORE_UI_PRIVATE_GRID_H
 #define FARSHORE_UI_PRIVATE_GRID_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

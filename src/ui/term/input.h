@@ -14,7 +14,6 @@
 #ifndef FARSHORE_UI_PRIVATE_INPUT_H
 #define FARSHORE_UI_PRIVATE_INPUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_UI_PRIVATE_LINEFILE_H
 #define FARSHORE_UI_PRIVATE_LINEFILE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/ui/problems.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_UI_PRIVATE_TERM_NCURSES_H
 #define FARSHORE_UI_PRIVATE_TERM_NCURSES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_UI_PRIVATE_TERM_OUT_H
 #define FARSHORE_UI_PRIVATE_TERM_OUT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <termios.h>

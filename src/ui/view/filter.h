@@ -15,8 +15,6 @@
 #ifndef FARSHORE_UI_PRIVATE_FILTER_H
 #define FARSHORE_UI_PRIVATE_FILTER_H
 
-#include <stdbool.h>
-
 #define FILTER_OTHERS 4
 
 /* The texts of a row. Any of them may be NULL. */

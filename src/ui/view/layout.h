@@ -7,8 +7,6 @@
 #ifndef FARSHORE_UI_PRIVATE_LAYOUT_H
 #define FARSHORE_UI_PRIVATE_LAYOUT_H
 
-#include <stdbool.h>
-
 #include "panel.h"
 
 #define LAYOUT_WIDE_COLS 100

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_UI_PRIVATE_MARKS_H
 #define FARSHORE_UI_PRIVATE_MARKS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

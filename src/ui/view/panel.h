@@ -10,7 +10,6 @@
 #ifndef FARSHORE_UI_PRIVATE_PANEL_H
 #define FARSHORE_UI_PRIVATE_PANEL_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "state.h"

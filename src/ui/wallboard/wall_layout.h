@@ -6,8 +6,6 @@
 #ifndef FARSHORE_UI_PRIVATE_WALL_LAYOUT_H
 #define FARSHORE_UI_PRIVATE_WALL_LAYOUT_H
 
-#include <stdbool.h>
-
 #define WALL_TILES 4     /* at most; with more rows than that, they are boxes side by side */
 #define WALL_BOX_ROWS 4  /* of a region's smallest box */
 #define WALL_LIST_ROWS 9 /* at most, with the title */

@@ -7,8 +7,6 @@
 #ifndef FARSHORE_UI_PRIVATE_BIG_H
 #define FARSHORE_UI_PRIVATE_BIG_H
 
-#include <stdbool.h>
-
 #include "ui/term/grid.h"
 
 #define BIG_ROWS 5 /* of a letter that is not stretched */

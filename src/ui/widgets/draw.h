@@ -8,7 +8,6 @@
 #ifndef FARSHORE_UI_PRIVATE_DRAW_H
 #define FARSHORE_UI_PRIVATE_DRAW_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/util/name_fit.h"

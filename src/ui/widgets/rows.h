@@ -4,7 +4,6 @@
 #ifndef FARSHORE_UI_PRIVATE_ROWS_H
 #define FARSHORE_UI_PRIVATE_ROWS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -277,12 +277,12 @@ static enum fs_status judge_death(void *context, size_t step, struct err *err)
 }
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
-__typeof__(step_copy_all) __wrap_step_copy_all, __wrap_step_save_conflicts;
-__typeof__(copying_new) __wrap_copying_new;
-__typeof__(copying_free) __wrap_copying_free;
-__typeof__(copying_state) __wrap_copying_state;
-__typeof__(journal_value) __wrap_journal_value;
-__typeof__(step_purge_urgent_names) __wrap_step_purge_urgent_names;
+typeof(step_copy_all) __wrap_step_copy_all, __wrap_step_save_conflicts;
+typeof(copying_new) __wrap_copying_new;
+typeof(copying_free) __wrap_copying_free;
+typeof(copying_state) __wrap_copying_state;
+typeof(journal_value) __wrap_journal_value;
+typeof(step_purge_urgent_names) __wrap_step_purge_urgent_names;
 
 struct copying {
     uint64_t after_seq;

@@ -542,6 +542,7 @@ static void answer(const struct api_request *request, struct api_reply *reply)
     if (sim.on_request != NULL) {
         sim.on_request();
     }
+    struct sim_stream *stream = sim_find(name);
     api_reply_end(reply);
     *reply = (struct api_reply){.outcome = OUTCOME_OK};
     strbuf_init(&reply->body, alloc_heap());
@@ -557,25 +558,25 @@ static void answer(const struct api_request *request, struct api_reply *reply)
         strbuf_put(&reply->body, "{\"config\":{\"name\":\"LOCK\"},\"state\":{\"messages\":0}}");
     } else if (is_create || is_request(request, JS_STREAM_UPDATE)) {
         store_config(name, request, is_create, reply);
-    } else if (sim_find(name) == NULL) {
+    } else if (stream == NULL) {
         refuse(reply, API_NO_STREAM, "stream not found");
     } else {
-        answer_for_stream(sim_find(name), request, reply);
+        answer_for_stream(stream, request, reply);
     }
 }
 
 /* ---- in place of the product's client and clock ---- */
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
-__typeof__(api_read) __wrap_api_read, __wrap_api_send;
-__typeof__(api_change) __wrap_api_change;
-__typeof__(api_replace_stream) __wrap_api_replace_stream;
-__typeof__(api_route_to) __wrap_api_route_to;
-__typeof__(stream_reader_open) __wrap_stream_reader_open;
-__typeof__(stream_reader_next) __wrap_stream_reader_next;
-__typeof__(stream_reader_close) __wrap_stream_reader_close;
-__typeof__(stream_reader_count) __wrap_stream_reader_count;
-__typeof__(nanosleep) __wrap_nanosleep;
+typeof(api_read) __wrap_api_read, __wrap_api_send;
+typeof(api_change) __wrap_api_change;
+typeof(api_replace_stream) __wrap_api_replace_stream;
+typeof(api_route_to) __wrap_api_route_to;
+typeof(stream_reader_open) __wrap_stream_reader_open;
+typeof(stream_reader_next) __wrap_stream_reader_next;
+typeof(stream_reader_close) __wrap_stream_reader_close;
+typeof(stream_reader_count) __wrap_stream_reader_count;
+typeof(nanosleep) __wrap_nanosleep;
 int64_t __wrap_clock_mono_ns(void);
 
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,

@@ -9,7 +9,6 @@
 #ifndef FARSHORE_TESTS_CORE_LARGE_WORLD_H
 #define FARSHORE_TESTS_CORE_LARGE_WORLD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/model/model.h"

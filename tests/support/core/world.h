@@ -7,7 +7,6 @@
 #ifndef FARSHORE_TESTS_CORE_WORLD_H
 #define FARSHORE_TESTS_CORE_WORLD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_TESTS_NET_DNS_PEER_H
 #define FARSHORE_TESTS_NET_DNS_PEER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

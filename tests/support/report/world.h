@@ -4,7 +4,6 @@
 #ifndef FARSHORE_TESTS_APP_WORLD_H
 #define FARSHORE_TESTS_APP_WORLD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/model/model.h"

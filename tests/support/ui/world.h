@@ -7,7 +7,6 @@
 #ifndef FARSHORE_TESTS_WORLD_H
 #define FARSHORE_TESTS_WORLD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/model/model.h"

@@ -17,7 +17,7 @@
 static sem_t may_create;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming) */
-__typeof__(outfile_open) __real_outfile_open, __wrap_outfile_open;
+typeof(outfile_open) __real_outfile_open, __wrap_outfile_open;
 enum fs_status __wrap_outfile_open(struct outfile *file, const char *folder, const char *path,
                                    const char *mode, int64_t at_ns, struct err *err)
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,readability-identifier-naming) */

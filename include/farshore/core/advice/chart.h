@@ -9,7 +9,6 @@
 #ifndef FARSHORE_CORE_CHART_H
 #define FARSHORE_CORE_CHART_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_RETURN_SHOWN_H
 #define FARSHORE_CORE_RETURN_SHOWN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

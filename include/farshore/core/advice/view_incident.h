@@ -12,7 +12,6 @@
 #ifndef FARSHORE_CORE_VIEW_INCIDENT_H
 #define FARSHORE_CORE_VIEW_INCIDENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

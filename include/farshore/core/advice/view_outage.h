@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_VIEW_OUTAGE_H
 #define FARSHORE_CORE_VIEW_OUTAGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/advice/view_service.h"

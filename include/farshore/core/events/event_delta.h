@@ -16,7 +16,6 @@
 #ifndef FARSHORE_CORE_EVENT_DELTA_H
 #define FARSHORE_CORE_EVENT_DELTA_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/alloc.h"

@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_EVENTS_ACCOUNT_API_H
 #define FARSHORE_CORE_EVENTS_ACCOUNT_API_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define ACCOUNT_API_SUFFIX " (account API)"

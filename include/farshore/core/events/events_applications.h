@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_EVENTS_APPLICATIONS_H
 #define FARSHORE_CORE_EVENTS_APPLICATIONS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The move that is compared, from another process. Without `run` it only starts the tracking: recordings

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_EVENTS_DNS_H
 #define FARSHORE_CORE_EVENTS_DNS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/duration.h"

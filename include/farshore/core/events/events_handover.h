@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_EVENTS_HANDOVER_H
 #define FARSHORE_CORE_EVENTS_HANDOVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

@@ -15,7 +15,6 @@
 #ifndef FARSHORE_CORE_EVENTS_KUBE_H
 #define FARSHORE_CORE_EVENTS_KUBE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_EVENTS_PROBE_H
 #define FARSHORE_CORE_EVENTS_PROBE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/duration.h"

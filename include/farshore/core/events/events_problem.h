@@ -4,7 +4,6 @@
 #ifndef FARSHORE_CORE_EVENTS_PROBLEM_H
 #define FARSHORE_CORE_EVENTS_PROBLEM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

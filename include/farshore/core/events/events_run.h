@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_EVENTS_RUN_H
 #define FARSHORE_CORE_EVENTS_RUN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names_run.h"

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_EVENTS_SERVER_H
 #define FARSHORE_CORE_EVENTS_SERVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_EVENTS_SESSION_H
 #define FARSHORE_CORE_EVENTS_SESSION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

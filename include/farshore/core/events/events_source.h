@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_EVENTS_SOURCE_H
 #define FARSHORE_CORE_EVENTS_SOURCE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* One source of a stream, as that stream's leader reports it. An origin can be listed once for each filter. */

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_EVENTS_STREAM_H
 #define FARSHORE_CORE_EVENTS_STREAM_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_EVENTS_WATCHER_H
 #define FARSHORE_CORE_EVENTS_WATCHER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct evt_watcher {

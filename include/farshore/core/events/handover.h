@@ -12,7 +12,6 @@
 #ifndef FARSHORE_CORE_HANDOVER_H
 #define FARSHORE_CORE_HANDOVER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/events/event.h"

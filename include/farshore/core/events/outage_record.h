@@ -14,7 +14,6 @@
 #ifndef FARSHORE_CORE_OUTAGE_RECORD_H
 #define FARSHORE_CORE_OUTAGE_RECORD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,8 +9,6 @@
 #ifndef FARSHORE_CORE_ACCOUNT_ROUTES_H
 #define FARSHORE_CORE_ACCOUNT_ROUTES_H
 
-#include <stdbool.h>
-
 #include "farshore/base/strbuf.h"
 #include "farshore/core/util/json_decode.h"
 

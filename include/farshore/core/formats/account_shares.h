@@ -11,7 +11,6 @@
 #ifndef FARSHORE_CORE_ACCOUNT_SHARES_H
 #define FARSHORE_CORE_ACCOUNT_SHARES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/strbuf.h"

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_APPROVAL_VALUE_H
 #define FARSHORE_CORE_APPROVAL_VALUE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,8 +9,6 @@
 #ifndef FARSHORE_CORE_AUTO_MARK_H
 #define FARSHORE_CORE_AUTO_MARK_H
 
-#include <stdbool.h>
-
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/util/json_decode.h"

@@ -9,7 +9,6 @@
 #ifndef FARSHORE_CORE_BUDGET_H
 #define FARSHORE_CORE_BUDGET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* One limit, in streams or in bytes. */

@@ -12,7 +12,6 @@
 #ifndef FARSHORE_CORE_CLIENT_CENSUS_H
 #define FARSHORE_CORE_CLIENT_CENSUS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

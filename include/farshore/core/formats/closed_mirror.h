@@ -12,7 +12,6 @@
 #ifndef FARSHORE_CORE_CLOSED_MIRROR_H
 #define FARSHORE_CORE_CLOSED_MIRROR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

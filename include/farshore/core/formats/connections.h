@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_CONNECTIONS_H
 #define FARSHORE_CORE_CONNECTIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

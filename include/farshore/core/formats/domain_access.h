@@ -6,8 +6,6 @@
 #ifndef FARSHORE_CORE_DOMAIN_ACCESS_H
 #define FARSHORE_CORE_DOMAIN_ACCESS_H
 
-#include <stdbool.h>
-
 #include "farshore/base/strbuf.h"
 
 /*

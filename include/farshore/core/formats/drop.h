@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_DROP_H
 #define FARSHORE_CORE_DROP_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

@@ -11,8 +11,6 @@
 #ifndef FARSHORE_CORE_HOME_MARKER_H
 #define FARSHORE_CORE_HOME_MARKER_H
 
-#include <stdbool.h>
-
 #include "farshore/core/util/stream_ref.h"
 
 #define HOME_MARKER_PREFIX "FARSHORE_HOME_"

@@ -7,8 +7,6 @@
 #ifndef FARSHORE_CORE_INCIDENT_H
 #define FARSHORE_CORE_INCIDENT_H
 
-#include <stdbool.h>
-
 #include "farshore/core/events/event.h"
 
 #define INCIDENT_TEXT_BYTES 200 /* the limit of an index entry */

@@ -12,8 +12,6 @@
 #ifndef FARSHORE_CORE_JS_API_H
 #define FARSHORE_CORE_JS_API_H
 
-#include <stdbool.h>
-
 #include "farshore/base/text.h"
 #include "farshore/core/util/stream_ref.h"
 

@@ -11,7 +11,6 @@
 #ifndef FARSHORE_CORE_JSZ_H
 #define FARSHORE_CORE_JSZ_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/util/json_decode.h"

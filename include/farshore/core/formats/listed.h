@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_LISTED_H
 #define FARSHORE_CORE_LISTED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct listed_config {

@@ -6,8 +6,6 @@
 #ifndef FARSHORE_CORE_LOGIN_REFUSAL_H
 #define FARSHORE_CORE_LOGIN_REFUSAL_H
 
-#include <stdbool.h>
-
 /* Ends the reason of a login that the server refused only after seconds, or never answered. */
 #define LOGIN_UNANSWERED_TEXT "an auth callout service or account resolver may not be responding"
 

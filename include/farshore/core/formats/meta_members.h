@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_META_MEMBERS_H
 #define FARSHORE_CORE_META_MEMBERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/util/json_decode.h"

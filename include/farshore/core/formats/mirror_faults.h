@@ -9,7 +9,6 @@
 #ifndef FARSHORE_CORE_MIRROR_FAULTS_H
 #define FARSHORE_CORE_MIRROR_FAULTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/strbuf.h"

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_MONITOR_H
 #define FARSHORE_CORE_MONITOR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/util/json_decode.h"

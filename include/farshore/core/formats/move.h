@@ -10,8 +10,6 @@
 #ifndef FARSHORE_CORE_MOVE_H
 #define FARSHORE_CORE_MOVE_H
 
-#include <stdbool.h>
-
 #include "farshore/base/strbuf.h"
 #include "farshore/core/formats/plan_names.h"
 #include "farshore/core/model/lifecycle.h"

@@ -10,8 +10,6 @@
 #ifndef FARSHORE_CORE_MOVE_COPY_H
 #define FARSHORE_CORE_MOVE_COPY_H
 
-#include <stdbool.h>
-
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/stream_ref.h"
 

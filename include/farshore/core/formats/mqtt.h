@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_MQTT_H
 #define FARSHORE_CORE_MQTT_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #include "farshore/core/util/json_decode.h"

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_NAMES_H
 #define FARSHORE_CORE_NAMES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 enum region_role {

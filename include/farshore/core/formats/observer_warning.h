@@ -9,7 +9,6 @@
 #ifndef FARSHORE_CORE_OBSERVER_WARNING_H
 #define FARSHORE_CORE_OBSERVER_WARNING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_ORPHAN_H
 #define FARSHORE_CORE_ORPHAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

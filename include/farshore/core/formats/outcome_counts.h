@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_OUTCOME_COUNTS_H
 #define FARSHORE_CORE_OUTCOME_COUNTS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

@@ -9,7 +9,6 @@
 #ifndef FARSHORE_CORE_OWN_NAMES_H
 #define FARSHORE_CORE_OWN_NAMES_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/util/json_decode.h"

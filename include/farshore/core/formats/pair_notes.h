@@ -15,8 +15,6 @@
 #ifndef FARSHORE_CORE_PAIR_NOTES_H
 #define FARSHORE_CORE_PAIR_NOTES_H
 
-#include <stdbool.h>
-
 #include "farshore/core/util/json_decode.h"
 
 #define PAIR_NOTES "FARSHORE_PAIRS"

@@ -6,8 +6,6 @@
 #ifndef FARSHORE_CORE_PERMISSION_H
 #define FARSHORE_CORE_PERMISSION_H
 
-#include <stdbool.h>
-
 #include "farshore/core/util/json_decode.h"
 
 #define PERMISSION_SUBJECT_BYTES 1024

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_PLACEMENT_H
 #define FARSHORE_CORE_PLACEMENT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/server_space.h"

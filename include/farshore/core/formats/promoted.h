@@ -9,7 +9,6 @@
 #ifndef FARSHORE_CORE_PROMOTED_H
 #define FARSHORE_CORE_PROMOTED_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

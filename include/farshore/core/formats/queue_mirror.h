@@ -8,8 +8,6 @@
 #ifndef FARSHORE_CORE_QUEUE_MIRROR_H
 #define FARSHORE_CORE_QUEUE_MIRROR_H
 
-#include <stdbool.h>
-
 #include "farshore/core/util/json_decode.h"
 
 struct queue_hazard {

@@ -11,8 +11,6 @@
 #ifndef FARSHORE_CORE_QUIET_MIRROR_H
 #define FARSHORE_CORE_QUIET_MIRROR_H
 
-#include <stdbool.h>
-
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/formats/account_shares.h"

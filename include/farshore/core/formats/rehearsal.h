@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_REHEARSAL_H
 #define FARSHORE_CORE_REHEARSAL_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

@@ -10,8 +10,6 @@
 #ifndef FARSHORE_CORE_REPLACED_H
 #define FARSHORE_CORE_REPLACED_H
 
-#include <stdbool.h>
-
 #include "farshore/core/util/json_decode.h"
 
 #define REPLACED_STREAM "FARSHORE_JOURNAL"

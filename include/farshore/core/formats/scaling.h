@@ -8,8 +8,6 @@
 #ifndef FARSHORE_CORE_SCALING_H
 #define FARSHORE_CORE_SCALING_H
 
-#include <stdbool.h>
-
 /* A value of a step that creates a mirror: it must not begin with one replica. */
 #define PLAN_STARTS_WHOLE "starts_whole"
 

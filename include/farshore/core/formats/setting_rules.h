@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_SETTING_RULES_H
 #define FARSHORE_CORE_SETTING_RULES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_STEP_SUBJECTS_H
 #define FARSHORE_CORE_STEP_SUBJECTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/core/formats/permission.h"

@@ -17,7 +17,6 @@
 #ifndef FARSHORE_CORE_STREAM_INFO_H
 #define FARSHORE_CORE_STREAM_INFO_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/util/json_decode.h"

@@ -4,8 +4,6 @@
 #ifndef FARSHORE_CORE_STREAM_LIMITS_H
 #define FARSHORE_CORE_STREAM_LIMITS_H
 
-#include <stdbool.h>
-
 #include "farshore/core/util/json_decode.h"
 
 /* Without a consumer reset, a failover acknowledges at most this much to reach an ack floor. */

@@ -16,7 +16,6 @@
 #ifndef FARSHORE_CORE_TAIL_MIRROR_H
 #define FARSHORE_CORE_TAIL_MIRROR_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/util/json_decode.h"

@@ -11,7 +11,6 @@
 #ifndef FARSHORE_CORE_TAIL_RECORD_H
 #define FARSHORE_CORE_TAIL_RECORD_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

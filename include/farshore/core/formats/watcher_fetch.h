@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_WATCHER_FETCH_H
 #define FARSHORE_CORE_WATCHER_FETCH_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/watcher_report.h"

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_WATCHER_REPORT_H
 #define FARSHORE_CORE_WATCHER_REPORT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

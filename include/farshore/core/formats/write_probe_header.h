@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_WRITE_PROBE_HEADER_H
 #define FARSHORE_CORE_WRITE_PROBE_HEADER_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define WRITE_PROBE_HEADER "Nats-Expected-Last-Sequence"

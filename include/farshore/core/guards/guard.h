@@ -14,7 +14,6 @@
 #ifndef FARSHORE_CORE_GUARD_H
 #define FARSHORE_CORE_GUARD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_LEAF_LINK_H
 #define FARSHORE_CORE_LEAF_LINK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_READINESS_H
 #define FARSHORE_CORE_READINESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

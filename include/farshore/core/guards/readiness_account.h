@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_READINESS_ACCOUNT_H
 #define FARSHORE_CORE_READINESS_ACCOUNT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

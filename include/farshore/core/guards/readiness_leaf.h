@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_READINESS_LEAF_H
 #define FARSHORE_CORE_READINESS_LEAF_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 enum leaf_state {

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_READINESS_PLAN_H
 #define FARSHORE_CORE_READINESS_PLAN_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_VIEW_ALARMS_H
 #define FARSHORE_CORE_VIEW_ALARMS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_VIEW_MOVED_H
 #define FARSHORE_CORE_VIEW_MOVED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_VIEW_ORPHANS_H
 #define FARSHORE_CORE_VIEW_ORPHANS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

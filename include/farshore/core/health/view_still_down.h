@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_VIEW_STILL_DOWN_H
 #define FARSHORE_CORE_VIEW_STILL_DOWN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -12,7 +12,6 @@
 #ifndef FARSHORE_CORE_VIEW_SUBJECTS_H
 #define FARSHORE_CORE_VIEW_SUBJECTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,8 +8,6 @@
 #ifndef FARSHORE_CORE_VIEW_TWO_REGIONS_H
 #define FARSHORE_CORE_VIEW_TWO_REGIONS_H
 
-#include <stdbool.h>
-
 #include "farshore/core/model/model.h"
 
 /* The value of failover.accept_two_regions, borrowed from the model; NULL without the key. */

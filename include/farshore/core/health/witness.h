@@ -11,7 +11,6 @@
 #ifndef FARSHORE_CORE_WITNESS_H
 #define FARSHORE_CORE_WITNESS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

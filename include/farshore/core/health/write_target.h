@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_WRITE_TARGET_H
 #define FARSHORE_CORE_WRITE_TARGET_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_LIFECYCLE_H
 #define FARSHORE_CORE_LIFECYCLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/core/formats/plan_names.h"

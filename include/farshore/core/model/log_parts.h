@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_LOG_PARTS_H
 #define FARSHORE_CORE_LOG_PARTS_H
 
-#include <stdbool.h>
 #include <string.h>
 
 #define LOG_CONTINUED ": ... "

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_ESTIMATE_H
 #define FARSHORE_CORE_ESTIMATE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/plan_phase.h"

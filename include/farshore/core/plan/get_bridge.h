@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_GET_BRIDGE_H
 #define FARSHORE_CORE_GET_BRIDGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/util/json_decode.h"

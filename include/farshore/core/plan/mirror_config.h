@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_MIRROR_CONFIG_H
 #define FARSHORE_CORE_MIRROR_CONFIG_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/err.h"

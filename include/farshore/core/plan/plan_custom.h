@@ -11,7 +11,6 @@
 #ifndef FARSHORE_CORE_PLAN_CUSTOM_H
 #define FARSHORE_CORE_PLAN_CUSTOM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/core/plan/plan_step.h"

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_PLAN_FACTS_H
 #define FARSHORE_CORE_PLAN_FACTS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -31,7 +31,6 @@
 #ifndef FARSHORE_CORE_PLAN_KUBE_H
 #define FARSHORE_CORE_PLAN_KUBE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

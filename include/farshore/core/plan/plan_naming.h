@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_PLAN_NAMING_H
 #define FARSHORE_CORE_PLAN_NAMING_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/formats/names.h"

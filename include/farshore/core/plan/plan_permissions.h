@@ -4,7 +4,6 @@
 #ifndef FARSHORE_CORE_PLAN_PERMISSIONS_H
 #define FARSHORE_CORE_PLAN_PERMISSIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/core/formats/step_subjects.h"

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_PLAN_RECORD_H
 #define FARSHORE_CORE_PLAN_RECORD_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_PLAN_RECOVERY_H
 #define FARSHORE_CORE_PLAN_RECOVERY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_CORE_PLAN_REPAIR_H
 #define FARSHORE_CORE_PLAN_REPAIR_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

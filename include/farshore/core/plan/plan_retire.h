@@ -4,7 +4,6 @@
 #ifndef FARSHORE_CORE_PLAN_RETIRE_H
 #define FARSHORE_CORE_PLAN_RETIRE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

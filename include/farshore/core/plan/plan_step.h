@@ -78,7 +78,6 @@
 #ifndef FARSHORE_CORE_PLAN_STEP_H
 #define FARSHORE_CORE_PLAN_STEP_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

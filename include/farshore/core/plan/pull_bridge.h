@@ -15,7 +15,6 @@
 #ifndef FARSHORE_CORE_PULL_BRIDGE_H
 #define FARSHORE_CORE_PULL_BRIDGE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/duration.h"

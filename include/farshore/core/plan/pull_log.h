@@ -13,7 +13,6 @@
 #ifndef FARSHORE_CORE_PULL_LOG_H
 #define FARSHORE_CORE_PULL_LOG_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,8 +7,6 @@
 #ifndef FARSHORE_CORE_STEP_KIND_H
 #define FARSHORE_CORE_STEP_KIND_H
 
-#include <stdbool.h>
-
 #include "farshore/core/formats/plan_names.h"
 
 enum step_trait {
@@ -68,14 +66,14 @@ struct step_kind_def {
  * one does not compile.
  */
 #define DEFINE_STEP_KIND(id, sends, meta, undo, ...)                                               \
-    _Static_assert((sends) == STEP_SENDS || (sends) == STEP_SENDS_NOTHING,                         \
-                   "state whether the step kind sends");                                           \
-    _Static_assert((meta) == STEP_CHANGES_META || (meta) == STEP_KEEPS_META,                       \
-                   "state whether the step kind changes the meta group");                          \
-    _Static_assert((undo) == STEP_IRREVERSIBLE || (undo) == STEP_REVERSIBLE,                       \
-                   "state whether the step kind is reversible");                                   \
-    _Static_assert((sends) == STEP_SENDS || (meta) == STEP_KEEPS_META,                             \
-                   "a step kind that changes the meta group sends");                               \
+    static_assert((sends) == STEP_SENDS || (sends) == STEP_SENDS_NOTHING,                          \
+                  "state whether the step kind sends");                                            \
+    static_assert((meta) == STEP_CHANGES_META || (meta) == STEP_KEEPS_META,                        \
+                  "state whether the step kind changes the meta group");                           \
+    static_assert((undo) == STEP_IRREVERSIBLE || (undo) == STEP_REVERSIBLE,                        \
+                  "state whether the step kind is reversible");                                    \
+    static_assert((sends) == STEP_SENDS || (meta) == STEP_KEEPS_META,                              \
+                  "a step kind that changes the meta group sends");                                \
     const struct step_kind_def checked_step_kind_##id = {.required = (sends) | (meta) | (undo),    \
                                                          __VA_ARGS__}
 

@@ -9,7 +9,6 @@
 #ifndef FARSHORE_CORE_VERB_H
 #define FARSHORE_CORE_VERB_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/strbuf.h"

@@ -14,7 +14,6 @@
 #ifndef FARSHORE_CORE_PROBLEM_H
 #define FARSHORE_CORE_PROBLEM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_ALIAS_H
 #define FARSHORE_CORE_ALIAS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/strbuf.h"

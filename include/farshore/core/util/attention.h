@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_ATTENTION_H
 #define FARSHORE_CORE_ATTENTION_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* All zero at first. */

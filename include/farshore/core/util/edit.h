@@ -12,7 +12,6 @@
 #ifndef FARSHORE_CORE_EDIT_H
 #define FARSHORE_CORE_EDIT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/base/err.h"

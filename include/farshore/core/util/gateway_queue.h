@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_GATEWAY_QUEUE_H
 #define FARSHORE_CORE_GATEWAY_QUEUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* All zero before the first sample of a connection. */

@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_JSON_H
 #define FARSHORE_CORE_JSON_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -23,7 +23,6 @@
 #ifndef FARSHORE_CORE_JSON_DECODE_H
 #define FARSHORE_CORE_JSON_DECODE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
 #ifndef FARSHORE_CORE_JSON_OUT_H
 #define FARSHORE_CORE_JSON_OUT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"

@@ -4,7 +4,6 @@
 #ifndef FARSHORE_CORE_S2_BLOCK_H
 #define FARSHORE_CORE_S2_BLOCK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,8 +9,6 @@
 #ifndef FARSHORE_CORE_STREAM_REF_H
 #define FARSHORE_CORE_STREAM_REF_H
 
-#include <stdbool.h>
-
 #include "farshore/base/strbuf.h"
 
 #define STREAM_NAME_BYTES 256 /* servers accept names of up to 255 bytes */

@@ -4,6 +4,7 @@
 #ifndef FARSHORE_CORE_WIDE_H
 #define FARSHORE_CORE_WIDE_H
 
+#include <stdckdint.h>
 #include <stdint.h>
 
 __extension__ typedef unsigned __int128 wide_u128;
@@ -31,7 +32,7 @@ static inline int64_t wide_scale(int64_t a, int64_t b, int64_t c)
 static inline int64_t wide_add(int64_t a, int64_t b)
 {
     int64_t sum = 0;
-    return __builtin_add_overflow(a, b, &sum) ? (a < 0 ? INT64_MIN : INT64_MAX) : sum;
+    return ckd_add(&sum, a, b) ? (a < 0 ? INT64_MIN : INT64_MAX) : sum;
 }
 
 /* For numbers that cannot be negative, from outside. */

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_ACCEPT_H
 #define FARSHORE_CORE_ACCEPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,7 +14,6 @@
 #ifndef FARSHORE_CORE_AGREEMENT_H
 #define FARSHORE_CORE_AGREEMENT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_PRIORITY_H
 #define FARSHORE_CORE_PRIORITY_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct model;

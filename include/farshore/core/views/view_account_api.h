@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_VIEW_ACCOUNT_API_H
 #define FARSHORE_CORE_VIEW_ACCOUNT_API_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 #include "farshore/core/model/model.h"

@@ -11,7 +11,6 @@
 #ifndef FARSHORE_CORE_VIEW_APPLICATIONS_H
 #define FARSHORE_CORE_VIEW_APPLICATIONS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_VIEW_KEPT_H
 #define FARSHORE_CORE_VIEW_KEPT_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_VIEW_KUBE_H
 #define FARSHORE_CORE_VIEW_KUBE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_VIEW_LAST_CHECK_H
 #define FARSHORE_CORE_VIEW_LAST_CHECK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct model;

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_VIEW_READER_TROUBLE_H
 #define FARSHORE_CORE_VIEW_READER_TROUBLE_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

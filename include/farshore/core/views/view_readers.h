@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_VIEW_READERS_H
 #define FARSHORE_CORE_VIEW_READERS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/core/model/model.h"

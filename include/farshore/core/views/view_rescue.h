@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_VIEW_RESCUE_H
 #define FARSHORE_CORE_VIEW_RESCUE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/duration.h"

@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_VIEW_RETURN_H
 #define FARSHORE_CORE_VIEW_RETURN_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

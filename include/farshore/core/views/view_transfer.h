@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_VIEW_TRANSFER_H
 #define FARSHORE_CORE_VIEW_TRANSFER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

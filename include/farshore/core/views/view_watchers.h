@@ -7,7 +7,6 @@
 #ifndef FARSHORE_CORE_VIEW_WATCHERS_H
 #define FARSHORE_CORE_VIEW_WATCHERS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

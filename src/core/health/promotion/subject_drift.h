@@ -8,7 +8,6 @@
 #ifndef FARSHORE_CORE_SUBJECT_DRIFT_H
 #define FARSHORE_CORE_SUBJECT_DRIFT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct evt_stream_config;

@@ -6,7 +6,6 @@
 #ifndef FARSHORE_CORE_MOVED_H
 #define FARSHORE_CORE_MOVED_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -10,7 +10,6 @@
 #ifndef FARSHORE_CORE_CONSUMER_FIT_H
 #define FARSHORE_CORE_CONSUMER_FIT_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"

@@ -106,7 +106,7 @@ static struct api *open_api(bool has_user_info, bool has_connz, const char *firs
         {.region = "rg2", .urls = &url, .url_count = 1, .failure = first_failure},
         {.region = "rg2", .urls = &url, .url_count = 1},
         {.region = "rg2", .use = API_USE_LOOKUP, .urls = &url, .url_count = 1}};
-    const struct api_options options = {"o", "r", logins, CONNECTIONS, false};
+    const struct api_options options = {"o", "r", logins, CONNECTIONS, NULL};
     struct api *api = NULL;
     conns[0] = (struct nats_conn){.key = "AORDERS", .answers = has_user_info};
     conns[1] = (struct nats_conn){.key = "ABILLING", .answers = has_user_info};
@@ -203,7 +203,7 @@ static void hundreds_of_logins_do_not_flood_a_slow_server(void **state)
 {
     static struct api_login logins[MANY];
     const char *url = "nats://x";
-    const struct api_options options = {"o", "r", logins, MANY, false};
+    const struct api_options options = {"o", "r", logins, MANY, NULL};
     struct api_accounts accounts;
     struct api *api = NULL;
     (void)state;

@@ -14,12 +14,12 @@
 static int sent, journaled;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
-__typeof__(api_send) __wrap_api_send;
-__typeof__(api_prove_drop) __wrap_api_prove_drop;
-__typeof__(lock_check) __wrap_lock_check;
-__typeof__(lock_epoch) __wrap_lock_epoch;
-__typeof__(journal_intent) __wrap_journal_intent;
-__typeof__(journal_answer) __wrap_journal_answer;
+typeof(api_send) __wrap_api_send;
+typeof(api_prove_drop) __wrap_api_prove_drop;
+typeof(lock_check) __wrap_lock_check;
+typeof(lock_epoch) __wrap_lock_epoch;
+typeof(journal_intent) __wrap_journal_intent;
+typeof(journal_answer) __wrap_journal_answer;
 
 enum fs_status __wrap_api_send(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err)

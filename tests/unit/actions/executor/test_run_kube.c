@@ -53,12 +53,12 @@ static struct world {
 } world;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
-__typeof__(journal_outcome) __wrap_journal_outcome;
-__typeof__(journal_end) __wrap_journal_end;
-__typeof__(journal_value) __wrap_journal_value;
-__typeof__(api_pass) __wrap_api_pass;
-__typeof__(kube_call) __wrap_kube_call;
-__typeof__(kube_context) __wrap_kube_context, __wrap_kube_server;
+typeof(journal_outcome) __wrap_journal_outcome;
+typeof(journal_end) __wrap_journal_end;
+typeof(journal_value) __wrap_journal_value;
+typeof(api_pass) __wrap_api_pass;
+typeof(kube_call) __wrap_kube_call;
+typeof(kube_context) __wrap_kube_context, __wrap_kube_server;
 
 enum fs_status __wrap_journal_outcome(struct journal *journal, const char *step,
                                       const struct journal_answer *outcome, struct err *err)

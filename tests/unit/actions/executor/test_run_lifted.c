@@ -106,12 +106,12 @@ static void put_names(bool are_fenced, struct strbuf *out)
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,misc-unused-parameters) */
 #pragma GCC diagnostic ignored "-Wunused-parameter"
 int64_t __wrap_clock_mono_ns(void);
-__typeof__(nanosleep) __wrap_nanosleep;
-__typeof__(api_read) __wrap_api_read;
-__typeof__(api_change) __wrap_api_change;
-__typeof__(journal_outcome) __wrap_journal_outcome;
-__typeof__(journal_end) __wrap_journal_end;
-__typeof__(journal_value) __wrap_journal_value;
+typeof(nanosleep) __wrap_nanosleep;
+typeof(api_read) __wrap_api_read;
+typeof(api_change) __wrap_api_change;
+typeof(journal_outcome) __wrap_journal_outcome;
+typeof(journal_end) __wrap_journal_end;
+typeof(journal_value) __wrap_journal_value;
 
 int64_t __wrap_clock_mono_ns(void)
 {

@@ -58,9 +58,9 @@ static atomic_size_t begun, running;
 static atomic_bool was_exceeded;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
-__typeof__(api_delay_ns) __wrap_api_delay_ns;
-__typeof__(journal_outcome) __wrap_journal_outcome;
-__typeof__(journal_end) __wrap_journal_end;
+typeof(api_delay_ns) __wrap_api_delay_ns;
+typeof(journal_outcome) __wrap_journal_outcome;
+typeof(journal_end) __wrap_journal_end;
 
 int64_t __wrap_api_delay_ns(const struct api *api)
 {

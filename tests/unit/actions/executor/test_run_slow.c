@@ -55,12 +55,12 @@ static void put_mirror(struct strbuf *out)
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 int64_t __wrap_clock_mono_ns(void);
 int __wrap_nanosleep(const struct timespec *time, struct timespec *rest);
-__typeof__(api_stretch) __wrap_api_stretch;
-__typeof__(api_read) __wrap_api_read;
-__typeof__(api_change) __wrap_api_change;
-__typeof__(journal_outcome) __wrap_journal_outcome;
-__typeof__(journal_end) __wrap_journal_end;
-__typeof__(journal_value) __wrap_journal_value;
+typeof(api_stretch) __wrap_api_stretch;
+typeof(api_read) __wrap_api_read;
+typeof(api_change) __wrap_api_change;
+typeof(journal_outcome) __wrap_journal_outcome;
+typeof(journal_end) __wrap_journal_end;
+typeof(journal_value) __wrap_journal_value;
 
 int64_t __wrap_clock_mono_ns(void)
 {

@@ -138,23 +138,23 @@ static void put_reply(const struct stream_message *message, struct strbuf *text)
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,cert-dcl51-cpp,misc-unused-parameters) */
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wunused-parameter"
-__typeof__(api_read) __wrap_api_read;
-__typeof__(api_round_trip_ns) __wrap_api_round_trip_ns;
-__typeof__(bulk_payload) __wrap_bulk_payload;
-__typeof__(bulk_open_writer) __wrap_bulk_open_writer;
-__typeof__(bulk_close) __wrap_bulk_close;
-__typeof__(bulk_peers) __wrap_bulk_peers;
-__typeof__(bulk_get) __wrap_bulk_get;
-__typeof__(bulk_take) __wrap_bulk_take;
-__typeof__(short_range_fetch) __wrap_short_range_fetch;
-__typeof__(stream_reader_open) __wrap_stream_reader_open;
-__typeof__(stream_reader_next) __wrap_stream_reader_next;
-__typeof__(stream_reader_close) __wrap_stream_reader_close;
-__typeof__(import_reader_open) __wrap_import_reader_open;
-__typeof__(import_reader_next) __wrap_import_reader_next;
-__typeof__(import_reader_head) __wrap_import_reader_head;
-__typeof__(import_reader_close) __wrap_import_reader_close;
-__typeof__(refused_stream_walk) __wrap_refused_stream_walk;
+typeof(api_read) __wrap_api_read;
+typeof(api_round_trip_ns) __wrap_api_round_trip_ns;
+typeof(bulk_payload) __wrap_bulk_payload;
+typeof(bulk_open_writer) __wrap_bulk_open_writer;
+typeof(bulk_close) __wrap_bulk_close;
+typeof(bulk_peers) __wrap_bulk_peers;
+typeof(bulk_get) __wrap_bulk_get;
+typeof(bulk_take) __wrap_bulk_take;
+typeof(short_range_fetch) __wrap_short_range_fetch;
+typeof(stream_reader_open) __wrap_stream_reader_open;
+typeof(stream_reader_next) __wrap_stream_reader_next;
+typeof(stream_reader_close) __wrap_stream_reader_close;
+typeof(import_reader_open) __wrap_import_reader_open;
+typeof(import_reader_next) __wrap_import_reader_next;
+typeof(import_reader_head) __wrap_import_reader_head;
+typeof(import_reader_close) __wrap_import_reader_close;
+typeof(refused_stream_walk) __wrap_refused_stream_walk;
 
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err)

@@ -17,7 +17,7 @@ static struct world {
     atomic_size_t running, most, done;
 } world;
 
-static _Thread_local int64_t now_ns;
+static thread_local int64_t now_ns;
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
 int64_t __wrap_clock_mono_ns(void);

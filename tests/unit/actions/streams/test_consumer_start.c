@@ -23,10 +23,10 @@ static int64_t time_of(uint64_t seq)
     return EPOCH_NS + (int64_t)seq * NS_PER_S;
 }
 
-__typeof__(stored_message_query) __wrap_stored_message_query;
-__typeof__(stream_reader_open) __wrap_stream_reader_open;
-__typeof__(stream_reader_next) __wrap_stream_reader_next;
-__typeof__(stream_reader_close) __wrap_stream_reader_close;
+typeof(stored_message_query) __wrap_stored_message_query;
+typeof(stream_reader_open) __wrap_stream_reader_open;
+typeof(stream_reader_next) __wrap_stream_reader_next;
+typeof(stream_reader_close) __wrap_stream_reader_close;
 
 enum fs_status __wrap_stored_message_query(struct api *api, const char *region, const char *stream,
                                            uint64_t from, struct api_reply *reply,

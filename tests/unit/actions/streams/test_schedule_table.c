@@ -24,9 +24,9 @@
 
 static struct schedule_table *table;
 
-__typeof__(stream_reader_open) __wrap_stream_reader_open;
-__typeof__(stream_reader_next) __wrap_stream_reader_next;
-__typeof__(stream_reader_close) __wrap_stream_reader_close;
+typeof(stream_reader_open) __wrap_stream_reader_open;
+typeof(stream_reader_next) __wrap_stream_reader_next;
+typeof(stream_reader_close) __wrap_stream_reader_close;
 
 enum fs_status __wrap_stream_reader_open(struct stream_reader **out, struct api *api,
                                          const struct stream_range *range, struct err *err)

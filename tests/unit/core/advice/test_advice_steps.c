@@ -70,7 +70,7 @@ static void partition(struct situation *now)
     RG1.loss.growing_per_s = 320;
 }
 
-static void unreachable(struct situation *now)
+static void unreachable_from_here(struct situation *now)
 {
     RG1.verdict = VERDICT_UNREACHABLE;
 }
@@ -400,7 +400,7 @@ static const struct row rows[] = {
      "repair the gateways of rg1, and do not fail over: the region is up, but cut off from the "
      "others",
      "a failover now would cause split brain; unreplicated messages grow by 320/s"},
-    {ROW(unreachable), STEP_RECONNECT, SEV_CRIT,
+    {ROW(unreachable_from_here), STEP_RECONNECT, SEV_CRIT,
      "reconnect to rg1, or check from another machine: the other regions still reach it",
      "a failover now would cause split brain"},
     {ROW(flapping), STEP_WAIT, SEV_WARN,

@@ -20,7 +20,6 @@ fs_test(step_builder)
 fs_test(step_kind SUPPORT core/dns_world core/plan_world core/world)
 fs_test(verb)
 
-find_package(Python3 REQUIRED COMPONENTS Interpreter)
 add_test(NAME core_step_kind_compiles
          COMMAND ${Python3_EXECUTABLE} -B ${CMAKE_CURRENT_SOURCE_DIR}/step_kind_compiles.py
                  ${CMAKE_C_COMPILER} ${CMAKE_SOURCE_DIR}/include)

@@ -24,7 +24,7 @@ INCOMPLETE = [
 def compile_kind(compiler, include, arguments):
     source = f'#include "farshore/core/plan/step_kind.h"\nDEFINE_STEP_KIND(example, {arguments});\n'
     done = subprocess.run(
-        [compiler, "-std=gnu11", "-fsyntax-only", "-I", include, "-x", "c", "-"],
+        [compiler, "-std=gnu23", "-fsyntax-only", "-I", include, "-x", "c", "-"],
         input=source,
         capture_output=True,
         text=True,

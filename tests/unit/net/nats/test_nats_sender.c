@@ -4,7 +4,6 @@
 #include "support/cmocka_all.h"
 
 #include <pthread.h>
-#include <stdbool.h>
 
 #include "net/nats/nats_sender.h"
 

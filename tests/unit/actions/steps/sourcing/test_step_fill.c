@@ -62,18 +62,18 @@ static enum fs_status respond(struct api_reply *reply, int64_t code)
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c,misc-unused-parameters) */
 #pragma GCC diagnostic ignored "-Wunused-parameter"
-__typeof__(api_read) __wrap_api_read;
-__typeof__(api_change) __wrap_api_change;
-__typeof__(api_check_right) __wrap_api_check_right;
-__typeof__(api_await_subject) __wrap_api_await_subject;
-__typeof__(bulk_open_writer) __wrap_bulk_open_writer;
-__typeof__(bulk_get) __wrap_bulk_get;
-__typeof__(bulk_publish) __wrap_bulk_publish;
-__typeof__(bulk_take) __wrap_bulk_take;
-__typeof__(bulk_close) __wrap_bulk_close;
-__typeof__(stream_reader_open) __wrap_stream_reader_open;
-__typeof__(stream_reader_next) __wrap_stream_reader_next;
-__typeof__(stream_reader_close) __wrap_stream_reader_close;
+typeof(api_read) __wrap_api_read;
+typeof(api_change) __wrap_api_change;
+typeof(api_check_right) __wrap_api_check_right;
+typeof(api_await_subject) __wrap_api_await_subject;
+typeof(bulk_open_writer) __wrap_bulk_open_writer;
+typeof(bulk_get) __wrap_bulk_get;
+typeof(bulk_publish) __wrap_bulk_publish;
+typeof(bulk_take) __wrap_bulk_take;
+typeof(bulk_close) __wrap_bulk_close;
+typeof(stream_reader_open) __wrap_stream_reader_open;
+typeof(stream_reader_next) __wrap_stream_reader_next;
+typeof(stream_reader_close) __wrap_stream_reader_close;
 
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
                                struct api_reply *reply, struct err *err)
