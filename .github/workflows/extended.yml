@@ -13,7 +13,7 @@ jobs:
   # The test runner names the parts, so that a new one cannot be left out.
   parts:
     runs-on: ubuntu-24.04
-    timeout-minutes: 5
+    timeout-minutes: 15
     outputs:
       names: ${{ steps.list.outputs.names }}
     steps:
@@ -22,7 +22,9 @@ jobs:
           persist-credentials: false
       - id: list
         working-directory: tests/runner
-        run: python3 -B -c 'import json, tiers; print("names=" + json.dumps(list(tiers.EXTENDED_PARTS)))' >>"$GITHUB_OUTPUT"
+        run: |
+          PATH=$(../../scripts/fetch/python):$PATH
+          python3 -B -c 'import json, tiers; print("names=" + json.dumps(list(tiers.EXTENDED_PARTS)))' >>"$GITHUB_OUTPUT"
 
   test:
     needs: parts
@@ -38,19 +40,21 @@ jobs:
       options: --init --security-opt seccomp=unconfined
     steps:
       # Without git, the checkout would be an archive. The workspace belongs to another user than the container's root.
-      - name: Install git
+      - name: Install git, and the Python that fetches the toolchain
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git
+          apt-get install -y --no-install-recommends ca-certificates git python3-venv
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
           fetch-depth: 0 # scripts/lint compares with the last release's commit
           persist-credentials: false
+      - name: Install GCC, CMake and Python
+        run: scripts/fetch/toolchain >>"$GITHUB_PATH"
       # Debian 12 has only Node.js 18.
       - uses: actions/setup-node@820762786026740c76f36085b0efc47a31fe5020 # v7.0.0
         with:
-          node-version: 20
+          node-version: 26
           package-manager-cache: false
       - run: scripts/test --extended --part "$PART"
         env:

@@ -16,10 +16,10 @@ jobs:
     container: debian:12
     steps:
       # Without git, the checkout would be an archive. The workspace belongs to another user than the container's root.
-      - name: Install git
+      - name: Install git, and the Python that fetches the toolchain
         run: |
           apt-get update
-          apt-get install -y --no-install-recommends ca-certificates git
+          apt-get install -y --no-install-recommends ca-certificates git python3-venv
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
       - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
         with:
@@ -29,6 +29,8 @@ jobs:
           version=${GITHUB_REF_NAME#v}
           grep -F "project(farshore VERSION $version " CMakeLists.txt || { echo "::error::CMakeLists.txt does not have the version $version"; exit 1; }
           grep "^## $version ([0-9]" CHANGELOG.md || { echo "::error::CHANGELOG.md has no date for $version"; exit 1; }
+      - name: Install GCC, CMake and Python
+        run: scripts/fetch/toolchain >>"$GITHUB_PATH"
       - run: scripts/package
         env:
           DEBFULLNAME: ${{ vars.DEBFULLNAME }}

@@ -5,6 +5,7 @@ The package is built from the working tree, and the clones are of the last commi
 import itertools
 import pathlib
 import re
+import shlex
 import shutil
 import subprocess
 import sys
@@ -95,12 +96,20 @@ def static_files() -> None:
         check_drill(root)
 
 
+def copy_toolchain(root: Root) -> pathlib.Path:
+    """The folder for the root's PATH. It is fetched outside, because the root knows only this machine's Debian mirror."""
+    programs = pathlib.Path(subprocess.check_output([SOURCE / "scripts/fetch/toolchain"], text=True).strip())
+    subprocess.run(["cp", "--archive", "--parents", programs.parent, root.path], check=True)
+    return programs
+
+
 def install_from_clone(suite: str) -> None:
     with bare_root(suite) as root:
         subprocess.run(["git", "clone", "--quiet", "--depth=1", SOURCE.as_uri(), root.path / "src"], check=True)
         root.install("ccache")
         install_server(root, suite)
-        root.as_root("""cd /src
+        root.as_root(f"""cd /src
+            PATH={shlex.quote(str(copy_toolchain(root)))}:$PATH
             scripts/deps build
             cmake --preset release -DFS_TESTS=OFF -DFS_WERROR=ON -DCMAKE_C_COMPILER_LAUNCHER=ccache
             cmake --build --preset release --parallel "$(nproc)" -- -k 0

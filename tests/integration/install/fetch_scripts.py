@@ -1,4 +1,4 @@
-"""The scripts that fetch Go, nats-server and Kubernetes, on a PATH with stand-ins for the installers. No network is used.
+"""The scripts that fetch the toolchain, Go, nats-server and Kubernetes, on a PATH with stand-ins for the installers. No network is used.
 
 Usage: fetch_scripts.py
 """
@@ -86,7 +86,29 @@ class Scripts(unittest.TestCase):
         (self.folder / "conda").unlink()
         self.assertEqual(self.run_script("kubernetes").stdout, f"{self.folder}/farshore/kubernetes/current/bin\n")
 
+    def write_toolchain(self, cc="16", cmake="4.4.0", python="3.15.0"):
+        self.write_program("cc", f'test "$1" = -dumpversion && echo {cc.split()[-1]} || echo {cc}')
+        self.write_program("cmake", f"echo cmake version {cmake}")
+        self.write_program("python3", f"echo Python {python}")
+
+    def test_each_old_or_missing_tool_is_named_in_one_message(self):
+        self.write_program("apt-get", "exit 1")
+        self.write_program("dpkg-query", "echo installed")
+        self.assert_unavailable(self.run_script("deps"), "lacks GCC 16 (as cc, or in CC), CMake 4.4, Python 3.15. To use")
+        for old, text in (({"cc": "15.2.0"}, "GCC 16 (as cc, or in CC)"), ({"cc": "clang 21.1.0"}, "clang 22"),
+                          ({"cmake": "3.25.1"}, "CMake 4.4"), ({"python": "3.9.2"}, "Python 3.15")):
+            self.write_toolchain(**old)
+            self.assert_unavailable(self.run_script("deps"), f"lacks {text}. To use")
+        for recent in ({}, {"cc": "clang 22.1.8"}, {"cc": "17", "cmake": "4.10.0", "python": "3.16.0"}):
+            self.write_toolchain(**recent)
+            done = self.run_script("deps")
+            self.assertEqual((done.returncode, done.stderr), (0, ""))
+
+    def test_the_toolchain_is_unavailable_without_a_working_installer(self):
+        self.assert_unavailable(self.run_script("fetch/toolchain"), "install micromamba")
+
     def test_a_system_without_apt_gets_the_list_and_may_build(self):
+        self.write_toolchain()
         done = self.run_script("deps", "build")
         self.assertEqual(done.returncode, 0)
         self.assertIn("libnats-dev", done.stderr)
