@@ -1,9 +1,10 @@
 #!/usr/bin/env python3
-"""headers.py - every public header compiles alone.
+"""headers.py - every public header compiles alone, and has an include guard.
 
 Usage: headers.py ROOT COMPILER      prints what fails; exit 1 when there is one
 """
 import pathlib
+import re
 import subprocess
 import sys
 
@@ -16,12 +17,14 @@ def check(root, compiler):
     findings = []
     for header in sorted((root / "include").rglob("*.h")):
         name = header.relative_to(root / "include")
-        # Included twice: the guard is tested too. A header alone would warn that it is the main file.
-        unit = f'#include "{name}"\n#include "{name}"\nint not_empty;\n'
+        # A header alone would warn that it is the main file.
+        unit = f'#include "{name}"\nint not_empty;\n'
         command = [compiler, *FLAGS, "-I", str(root / "include"), "-"]
         result = subprocess.run(command, input=unit, capture_output=True, text=True, check=False)
         if result.returncode != 0:
             findings.append(f"include/{name}: does not compile alone\n{result.stderr.rstrip()}")
+        elif not re.search(r"^#ifndef (\w+)\n#define \1\b", header.read_text(encoding="utf-8"), re.M):
+            findings.append(f"include/{name}: has no include guard")
     return findings
 
 

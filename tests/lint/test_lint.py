@@ -30,9 +30,9 @@ class Tree(unittest.TestCase):
         folder = tempfile.TemporaryDirectory(prefix="farshore-lint-")
         self.addCleanup(folder.cleanup)
         self.root = pathlib.Path(folder.name)
-        self.put("include/farshore/base/text.h", "/* text */\nint text(void);\n")
-        self.put("include/farshore/ui/grid.h", "/* grid */\nint grid(void);\n")
-        self.put("include/farshore/feeds/nats.h", "/* nats */\nint feed(void);\n")
+        self.put("include/farshore/base/text.h", "/* text */\n#ifndef TEXT_H\n#define TEXT_H\nint text(void);\n#endif\n")
+        self.put("include/farshore/ui/grid.h", "/* grid */\n#ifndef GRID_H\n#define GRID_H\nint grid(void);\n#endif\n")
+        self.put("include/farshore/feeds/nats.h", "/* nats */\n#ifndef NATS_H\n#define NATS_H\nint feed(void);\n#endif\n")
         self.put("src/base/text.c", '/* text */\n#include "farshore/base/text.h"\n')
 
     def put(self, name, text):
