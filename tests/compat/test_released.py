@@ -45,15 +45,18 @@ class Case(unittest.TestCase):
     def assert_same_figures(self, recording, evaluated=()):
         """Today's JSON export has the keys and figures of the release's, which is beside the recording. Returns today's.
 
-        evaluated has the endings of the paths whose figures today's model computes differently.
+        evaluated has the endings of the paths whose figures today's model computes differently. The log's verdicts are
+        always today's, and so is the choice of its main lines.
         """
         today = json.loads(output_of(FARSHORE, "export", recording, "--format", "json"))
         old = json.loads(recording.with_suffix(".json").read_text())
         keys = released.paths_of("export", [old])
 
         def figures(document):
-            return [(path, value) for path, value in released.walk(document, "export")
-                    if path in keys and not path.endswith(evaluated) and not isinstance(value, (dict, list, str))]
+            incidents = [{**incident, "log": [line for line in incident["log"] if not line["text"].startswith("region ")]}
+                         for incident in document["incidents"]]
+            return [(path, value) for path, value in released.walk({**document, "incidents": incidents}, "export")
+                    if path in keys and not path.endswith((*evaluated, "log[].is_main")) and not isinstance(value, (dict, list, str))]
         self.assertEqual(keys - released.paths_of("export", [today]), set())
         self.assertEqual(figures(today), figures(old))
         return today
@@ -68,7 +71,7 @@ class Recording(Case):
 
     def test_its_export_has_the_released_keys_and_figures(self):
         """Today's model dates the death by the connection's reset, which narrows the loss, and logs other lines."""
-        evaluated = ("rpo_ms", "high", "log[].is_main", "incidents[].more")
+        evaluated = ("rpo_ms", "high", "incidents[].more")
         (incident,) = self.assert_same_figures(RECORDING, evaluated)["incidents"]
         self.assertEqual([(row["high"], row["rpo_ms"]) for row in incident["loss"]["streams"]], [(4, 363), (3, 272)])
 
