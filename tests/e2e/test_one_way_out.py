@@ -8,6 +8,7 @@ FARSHORE_TEST_SCREENS=1 prints the screens.
 import json
 import re
 import shutil
+import time
 import unittest
 
 import dns_servers
@@ -19,6 +20,7 @@ from testbed import Testbed
 
 KEYS_MOST, WORDS_MOST, STOPPED_WORDS_MOST = 100, 400, 120
 MIB = 1 << 20
+USAGE_SECONDS = 13  # the servers exchange an account's usage within 2 s, and the observer polls it every 10 s
 ACCOUNTS = {"SHOP": {}, "BILLING": {}, "ANALYTICS": {"disk_storage": 240 * MIB}}
 LARGE, UNMIRRORED = ("ANALYTICS", "CLICKS"), ("SHOP", "PROMOS")
 STREAMS = [(account, f"{account[0]}{number}") for account in ACCOUNTS for number in range(10)][1:-1] + [LARGE, UNMIRRORED]
@@ -107,6 +109,7 @@ class OneWayOut(unittest.TestCase):
         self.fill("clicks", "east", large_mib)
         last = self.site.api("ANALYTICS", "east", "STREAM.INFO.CLICKS")["state"]["last_seq"]
         retry("the mirror", lambda: self.site.api("ANALYTICS", "west", "STREAM.INFO.CLICKS_MIRROR")["state"]["last_seq"] >= last)
+        time.sleep(USAGE_SECONDS)
         self.site.wait_until_saved("PROMOS")
         self.site.kill("east")
 
