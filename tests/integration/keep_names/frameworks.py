@@ -147,7 +147,7 @@ class Pod:
 
     def restart(self):
         self.starts[-1].is_stopping = True
-        print(file=self.process.stdin, flush=True)
+        os.write(self.process.stdin.fileno(), b"\n")  # a buffer would be flushed again at exit, when the pod is gone
 
     def histories(self):
         """Lists of (number, time) in which no number may repeat. Without a durable, each start has a history of its own."""
