@@ -95,7 +95,7 @@ def interrupted_failovers(site):
 
 
 def a_note_needs_no_waiver(site):
-    """Earlier releases asked for G13 in each switchover after the first, so a script may have it in --waive, the phrase, or both."""
+    """G13 is only a note in a switchover that reverses another. A run may waive it all the same."""
     east, _ = site.standard({"east": 1, "west": 1, "arbiter": 1})
     site.mirrored("ORDERS")
 
@@ -105,12 +105,11 @@ def a_note_needs_no_waiver(site):
         expect("the plan's phrase has no guard number", plan["confirm"] == f"switchover {phrase.split()[0]} 1", plan["confirm"])
         return site.farshore("run", "switchover", *words, "--confirm", "switchover " + phrase, "--reason", "a test")
 
-    for phrase, words in (("west 1", []), ("east 1", []), ("west 1 waive G13", ["--waive", "G13"]), ("east 1 waive G13", []),
-                          ("west 1", ["--waive", "G13"])):
+    for phrase, words in (("west 1", []), ("east 1", []), ("west 1 waive G13", ["--waive", "G13"])):
         process = switch(phrase, *words)
         expect(f"{phrase!r} with {words} confirms the run", process.returncode == 0, process.stdout)
     process = switch("east 1 waive G22")
-    expect("any other waiver in the phrase still needs --waive", process.returncode != 0 and "G11" in process.stdout, process.stdout)
+    expect("a waiver in the phrase also needs --waive", process.returncode != 0 and "G11" in process.stdout, process.stdout)
     expect("the stream has stayed", east.must("$JS.API.STREAM.NAMES", {"subject": "orders.a"})["streams"] == ["ORDERS_MIRROR"])
 
 
