@@ -11,7 +11,7 @@ add_observer() {
     seed=
     if ! nsc describe account --name "$account" --json | tr -d ' \n' |
         grep -q "\"key\":\"${key:-none}\",[^{}]*\"role\":\"farshore-observe\""; then
-        seed=$(nsc generate nkey --account 2>&1)
+        seed=$(nsc generate nkey --account ${ed25519:+"$ed25519"} 2>&1)
         key=$(printf '%s\n' "$seed" | grep '^A')
     fi
     report=$(nsc edit signing-key --account "$account" --sk "$key" --role farshore-observe "$@" 2>&1) ||

@@ -8,6 +8,9 @@ refuse() {
     exit 1
 }
 
+# From 2.16 on, nsc makes post-quantum keys unless it is told otherwise. nats-server 2.15 rejects an account that has one.
+ed25519=$(nsc generate nkey --help 2>&1 | sed -n 's/^ *--alg .*/--alg=ed25519/p')
+
 cannot_compare() {
     refuse "cannot read the servers' accounts, so nothing was changed: $1. If you have compared them" \
         "with your nsc store yourself, repeat this with FARSHORE_ACCOUNTS_COMPARED=yes."
@@ -17,21 +20,31 @@ operator_field() {
     nsc describe operator --field "nats.$1" 2>/dev/null | tr -d '"'
 }
 
-# name_of KEY [NSC-OPTION...]: the table has the current account in bold.
+# name_of KEY NSC: the table has the current account in bold.
 name_of() {
-    key=$1
-    shift
-    nsc "$@" list accounts 2>&1 | sed "s/$(printf '\033')\[[0-9;]*m//g" | sed -n "s/^| *\(.*[^ ]\) *| *$key .*/\1/p"
+    "$2" list accounts 2>&1 | sed "s/$(printf '\033')\[[0-9;]*m//g" | sed -n "s/^| *\(.*[^ ]\) *| *$1 .*/\1/p"
+}
+
+# The temporary store. Each folder is named, because the layout of --all-dirs depends on the version of nsc.
+nsc_with_your_keys() {
+    nsc --config-dir "$pulled" --data-dir "$pulled/stores" "$@"
+}
+
+nsc_scratch() {
+    nsc_with_your_keys --keystore-dir "$pulled/keys" "$@"
 }
 
 scratch() {
-    nsc --all-dirs "$pulled" "$@" >>"$pulled/log" 2>&1
+    nsc_scratch "$@" >>"$pulled/log" 2>&1
 }
 
 # This alone uses your keys, to log in as "nsc push" does. An incomplete pull must not pass for missing accounts.
+# From 2.16 on, nsc only names the accounts, as errors, because the temporary store's operator has not signed them.
 pull() {
-    nsc --config-dir "$pulled" --data-dir "$pulled" pull --all --overwrite-newer "$@" >"$pulled/log" 2>&1 &&
-        ! grep -qF '[ERR' "$pulled/log"
+    status=0 unsigned='is signed by a key the local operator JWT'
+    nsc_with_your_keys pull --all --overwrite-newer "$@" >"$pulled/log" 2>&1 || status=$?
+    grep -F "$unsigned" "$pulled/log" >"$pulled/named" || [ $status = 0 ] || return 1
+    ! grep -F '[ERR' "$pulled/log" | grep -qvF -e "$unsigned" -e 'pull from cluster using system account:'
 }
 
 # pull_accounts PUSH-OPTION...: "nsc pull" overwrites its store, and takes the URL from the operator.
@@ -41,7 +54,7 @@ pull_accounts() {
     pulled=$(mktemp -d)
     trap 'rm -rf "$pulled"' EXIT
     url=$(operator_field account_server_url) system_key=$(operator_field system_account) user='' option=''
-    system=$(name_of "${system_key:-none}")
+    system=$(name_of "${system_key:-none}" nsc)
     for word in "$@"; do
         shift
         case $option$word in
@@ -62,7 +75,7 @@ pull_accounts() {
     nsc describe account --name "$system" --raw >"$pulled/system.jwt"
     [ -z "$user" ] || nsc describe user --account "$system" --name "$user" --raw >"$pulled/user.jwt"
     {
-        scratch add operator --name farshore-scratch --generate-signing-key &&
+        scratch add operator --name farshore-scratch --generate-signing-key ${ed25519:+"$ed25519"} &&
             scratch edit operator --require-signing-keys &&
             scratch import account --file "$pulled/system.jwt" --force &&
             scratch edit operator --system-account "$system" &&
@@ -80,7 +93,7 @@ first_errors() {
 # request SUBJECT: print the reply of the server that was pulled from.
 request() {
     while read -r word; do set -- "$@" "$word"; done <"$pulled/options"
-    nsc --all-dirs "$pulled" tool req --account "$system" --user "${user:-farshore-query}" "$@" 2>>"$pulled/log" |
+    nsc_scratch tool req --account "$system" --user "${user:-farshore-query}" "$@" 2>>"$pulled/log" |
         sed -n "s/^received reply: [^ ]* : '\(.*\)'\$/\1/p"
 }
 
@@ -95,22 +108,22 @@ read_trusted_keys() {
 
 # "nsc tool" needs creds. Unless a user is named, it gets one that lasts for minutes, in the temporary store.
 log_in() {
-    creds=$pulled/creds/farshore-scratch/$system/${user:-farshore-query}.creds
+    creds=$pulled/keys/creds/farshore-scratch/$system/${user:-farshore-query}.creds
     # The pull may have replaced the system account with an abandoned one of its name.
-    tr -d '\n' <"$pulled/system.jwt" >"$pulled/farshore-scratch/accounts/$system/$system.jwt"
+    tr -d '\n' <"$pulled/system.jwt" >"$pulled/stores/farshore-scratch/accounts/$system/$system.jwt"
     mkdir -p "${creds%/*}"
     if [ -n "$user" ]; then
         nsc generate creds --account "$system" --name "$user" >"$creds" && read_trusted_keys
         return
     fi
     scratch edit operator --require-signing-keys=false
-    identity=$(nsc --all-dirs "$pulled" generate nkey --user --store 2>&1 | grep '^U')
+    identity=$(nsc_scratch generate nkey --user --store ${ed25519:+"$ed25519"} 2>&1 | grep '^U')
     # Scoped signing keys are left out: those lines begin with "key".
     for signer in $(nsc describe account --name "$system" --json | sed -n 's/^ *\("sub": \)\{0,1\}"\(A[A-Z2-7]*\)",\{0,1\}$/\2/p'); do
         scratch delete user --account "$system" --name farshore-query
-        nsc --config-dir "$pulled" --data-dir "$pulled" add user --account "$system" --name farshore-query --public-key "$identity" \
+        nsc_with_your_keys add user --account "$system" --name farshore-query --public-key "$identity" \
             --private-key "$signer" --expiry 30m >"$pulled/log" 2>&1 &&
-            nsc --all-dirs "$pulled" generate creds --account "$system" --name farshore-query >"$creds" 2>>"$pulled/log" &&
+            nsc_scratch generate creds --account "$system" --name farshore-query >"$creds" 2>>"$pulled/log" &&
             read_trusted_keys && return
     done
     return 1
@@ -174,18 +187,22 @@ compare_account() {
     account=$1
     shift
     key=$(nsc describe account --name "$account" --field sub 2>/dev/null | tr -d '"')
-    theirs=$(name_of "${key:-none}" --all-dirs "$pulled")
-    [ -n "$theirs" ] || [ -d "$pulled/farshore-scratch/accounts/$account" ] || return 0
+    theirs=$(name_of "${key:-none}" nsc_scratch)
+    # A pull keeps one account of each name, and that may be an abandoned one.
+    { [ -z "$key" ] || request "\$SYS.REQ.ACCOUNT.$key.CLAIMS.LOOKUP"; } | sed -n '/^ey/p' >"$pulled/servers.jwt"
+    [ -s "$pulled/servers.jwt" ] || [ -n "$theirs" ] || [ -d "$pulled/stores/farshore-scratch/accounts/$account" ] ||
+        grep -qF "account \"$account\" " "$pulled/named" || return 0
     [ -n "$key" ] || refuse "the servers have an account $account that your nsc store lacks, so nothing was changed." \
         "Get the current store and its keys, and repeat this."
     check_signer "$account"
-    # A pull keeps one account of each name, and that may be an abandoned one.
-    if request "\$SYS.REQ.ACCOUNT.$key.CLAIMS.LOOKUP" | grep '^ey' >"$pulled/servers.jwt"; then
+    if [ -s "$pulled/servers.jwt" ]; then
         nsc describe jwt --file "$pulled/servers.jwt" --json
     elif [ "$account" = "$system" ]; then
         cannot_compare "the resolver does not return the system account"
     else
-        nsc --all-dirs "$pulled" describe account --name "${theirs:-$account}" --json
+        nsc_scratch describe account --name "${theirs:-$account}" --json 2>/dev/null ||
+            refuse "the account $account differs between the servers and your nsc store, so nothing was changed." \
+                "The servers have an account of that name, but did not return one with its key."
     fi >"$pulled/servers.json"
     nsc describe account --name "$account" --json >"$pulled/store.json"
     settings_of "$@" <"$pulled/servers.json" >"$pulled/servers"

@@ -21,7 +21,7 @@ GATED = ("east", "west")
 PORTS = {"client": 4222, "route": 6222, "gateway": 7222, "monitor": 8222}
 BATCH = 20  # messages in each phase of the incident
 PATIENCE_S = 400  # for a mirror's back-off, and verdict.clear after it
-ACCOUNTS = """nsc add operator --name acme --sys
+ACCOUNTS = """nsc add operator --name acme --sys --alg ed25519
 nsc add account --name SHOP
 nsc edit account --name SHOP --js-disk-storage -1 --js-mem-storage -1
 nsc add user --account SHOP --name shop

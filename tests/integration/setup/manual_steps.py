@@ -24,7 +24,7 @@ FARSHORE = os.path.abspath(sys.argv[1])
 PAGE = "docs/start/setup.md"
 TEXT = (manual.SOURCE / PAGE).read_text(encoding="utf-8")
 UNKNOWN = 3  # the exit code for a server that did not respond in time
-ACCOUNTS = """nsc add operator --name acme --sys
+ACCOUNTS = """nsc add operator --name acme --sys --alg ed25519
 for user in shop billing search; do
   account=$(echo $user | tr a-z A-Z)
   nsc add account --name $account

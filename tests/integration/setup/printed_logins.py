@@ -149,7 +149,7 @@ class OperatorSite(Site):
     """Accounts from nsc, which pushes them to the running servers."""
 
     def prepare(self):
-        self.shell("nsc add operator acme --sys; nsc add account APP; nsc edit account APP --js-disk-storage -1\n"
+        self.shell("nsc add operator acme --sys --alg ed25519; nsc add account APP; nsc edit account APP --js-disk-storage -1\n"
                    "nsc add user app --account APP; nsc generate creds --account APP --name app >app.creds\n"
                    "nsc generate creds --account SYS --name sys >sys.creds")
         self.resolver = self.shell("nsc generate config --mem-resolver --sys-account SYS")
