@@ -225,7 +225,6 @@ static void survey_proposed(void *context, const struct store_record *record)
 {
     struct stream_export *export = context;
     struct store_extent *extent = &export->extent;
-    note_record(export);
     extent->logged_seq = extent->logged_seq == 0 ? record->seq : extent->logged_seq;
 }
 
@@ -582,7 +581,8 @@ static void export_folder(struct tree_walk *walk, const char *path)
     export->path = path;
     export->folder =
         (struct store_folder){export->stream_path, walk->names[0], walk->names[1], walk->key};
-    export->stored = (struct store_log){.deleted = &export->deleted, .purges = &export->purges};
+    export->stored = (struct store_log){
+        .deleted = &export->deleted, .purges = &export->purges, .summary = walk->summary};
     export->number = walk->number;
     export->folder_count = walk->count;
     if (find_stream(export)) {

@@ -4,6 +4,7 @@
 #ifndef FARSHORE_STORE_STORE_LOG_H
 #define FARSHORE_STORE_STORE_LOG_H
 
+#include "farshore/store/store_export.h"
 #include "store_block.h"
 #include "store_deleted.h"
 #include "store_raft.h"
@@ -16,8 +17,9 @@ struct store_log {
     bool is_before_2_12; /* known to be */
     bool refuses_when_full;
     struct store_deleted *deleted;
-    struct strbuf *purges;        /* for store_log_is_purged() */
-    struct store_visitor visitor; /* gets the messages, with their subjects as published */
+    struct strbuf *purges;               /* for store_log_is_purged() */
+    struct store_visitor visitor;        /* gets the messages, with their subjects as published */
+    const struct store_summary *summary; /* gets the progress; may be NULL */
 
     /* store_log_survey() sets these. */
     uint64_t anchor_position; /* how many messages of the log end with the anchor; 0 not found */

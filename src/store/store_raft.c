@@ -29,6 +29,9 @@ struct raft_walk {
 static void take_append(void *context, const struct store_record *record)
 {
     struct raft_walk *walk = context;
+    if (walk->visitor.on_record != NULL) {
+        walk->visitor.on_record(walk->visitor.context);
+    }
     if (record->kind != STORE_MESSAGE ||
         (record->seq <= walk->snapshot_index && !walk->visitor.wants_history)) {
         return;

@@ -31,7 +31,8 @@ struct store_raft_visitor {
     /* data is borrowed for the call. Returns false if it is malformed. */
     bool (*take)(void *context, enum store_entry_kind kind, struct store_bytes data);
     void *context;
-    bool wants_history; /* also the log entries that a snapshot already covers */
+    bool wants_history;               /* also the log entries that a snapshot already covers */
+    void (*on_record)(void *context); /* for each record of the log that is read; may be NULL */
 };
 
 /*

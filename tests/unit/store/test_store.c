@@ -287,6 +287,32 @@ static void a_write_probe_in_the_log_is_no_message(void **state)
     expect(fixture, ST_OK, "1:a .");
 }
 
+static void count_record(void *count)
+{
+    ++*(size_t *)count;
+}
+
+/* A long log may have no message that the blocks lack, and a plan waits only while there is progress. */
+static void a_summary_reports_progress_in_each_pass_over_the_log(void **state)
+{
+    struct fixture *fixture = *state;
+    size_t counts[2] = {0};
+    store(fixture, 1, 10);
+    for (size_t i = 0; i < 2; i++) {
+        struct store_summary summary = {.on_record = count_record, .context = &counts[i]};
+        propose_json(fixture, STORE_OP_DELETE, "{\"seq\":7}");
+        expect(fixture, ST_OK, "1:s .");
+        strbuf_init(&summary.head, alloc_heap());
+        strbuf_init(&summary.end, alloc_heap());
+        assert_int_equal(store_summarize_folder(fixture->root, (const char *[]){"A", "S", "t"},
+                                                NULL, &summary, &(struct err){0}),
+                         ST_OK);
+        strbuf_destroy(&summary.head);
+        strbuf_destroy(&summary.end);
+    }
+    assert_int_equal(counts[1] - counts[0], 3);
+}
+
 static void only_committed_batches_count(void **state)
 {
     struct fixture *fixture = *state;
@@ -511,6 +537,7 @@ int main(void)
         TEST(an_old_server_may_have_refused_a_conditional_message),
         TEST(a_write_probe_in_the_log_is_no_message),
         TEST(only_committed_batches_count),
+        TEST(a_summary_reports_progress_in_each_pass_over_the_log),
         TEST(deletions_in_the_log_apply),
         TEST(an_unknown_transform_makes_the_export_incomplete),
         TEST(an_unreadable_folder_does_not_stop_the_others),
