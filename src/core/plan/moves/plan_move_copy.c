@@ -455,9 +455,10 @@ void plan_put_superseded(struct plan_ctx *ctx, const struct plan_stream *stream,
     for (size_t side = 0; side < 2; side++) {
         const char *name = name_in(ctx->plan, stream, region_at(ctx->plan, side));
         const struct stream_row *row = find_row(ctx, stream, name);
-        /* The model may never have seen a copy in the dead region. */
+        /* The model may never have seen a copy in the dead region, or its config. */
+        bool is_known = row != NULL && (row->mirror != ROW_NONE || row->raw_config != NULL);
         bool may_be_dead = side == 0 && name != NULL && (is_copy || interrupted != NULL);
-        if (row != NULL ? plan_supersedes(ctx, stream, row) : may_be_dead) {
+        if (is_known ? plan_supersedes(ctx, stream, row) : may_be_dead) {
             PLAN_ARRAY_ADD(&names, JSON_TEXT("name", name));
         }
     }

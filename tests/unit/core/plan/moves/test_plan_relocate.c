@@ -1209,6 +1209,12 @@ static void a_failover_promotes_the_copy_and_creates_the_permanent_mirror(void *
     assert_string_equal(step->subject, "$JS.API.STREAM.CREATE.COPY");
     assert_non_null(strstr(step->body, "{\"name\":\"COPY\",\"mirror\":{\"name\":\"JOBS\"}"));
     assert_null(strstr(step->body, "farshore.mirror"));
+
+    /* The dead region's copy was listed, but died before its config was read. */
+    struct event sample = world_stream("APP", IN_RG2_COPY, RG2, 10);
+    world_post(&world, &sample);
+    fail_over_to_rg1(&plan_world_told);
+    assert_non_null(strstr(plan_world_ids(plan), "supersede.JOBS." IN_RG2_COPY));
 }
 
 static void a_failover_prefers_the_permanent_mirror_unless_that_is_still_moving(void **state)
