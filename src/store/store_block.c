@@ -16,6 +16,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/file.h"
 #include "farshore/base/number.h"
+#include "farshore/store/store_export.h"
 #include "store_checksum.h"
 
 #define HAS_HEADERS (UINT64_C(1) << 31)
@@ -145,9 +146,25 @@ static enum fs_status visit_block(const struct store_blocks *blocks, size_t inde
     return status;
 }
 
+struct counted_visit {
+    struct store_visitor visitor;
+    const struct store_summary *summary;
+};
+
+static void take_counted(void *context, const struct store_record *record)
+{
+    const struct counted_visit *visit = context;
+    visit->summary->on_record(visit->summary->context);
+    visit->visitor.take(visit->visitor.context, record);
+}
+
 enum fs_status store_blocks_visit(const struct store_blocks *blocks, size_t first, size_t end,
                                   struct store_visitor visitor, struct err *err)
 {
+    struct counted_visit counted = {visitor, blocks->summary};
+    if (blocks->summary != NULL && blocks->summary->on_record != NULL) {
+        visitor = (struct store_visitor){take_counted, &counted};
+    }
     enum fs_status status = ST_OK;
     for (size_t i = first; i < end; i++) {
         status = store_first_failure(status, visit_block(blocks, i, visitor, err));

@@ -25,11 +25,14 @@ struct store_visitor {
     void *context;
 };
 
+struct store_summary;
+
 /* The blocks of a folder, oldest first. */
 struct store_blocks {
     struct store_folder folder;
     uint64_t *numbers;
     size_t count;
+    const struct store_summary *summary; /* gets the progress of every visit; may be NULL */
 };
 
 enum fs_status store_blocks_open(struct store_blocks *blocks, const struct store_folder *folder,

@@ -66,13 +66,6 @@ static void note(struct stream_export *export, enum fs_status status)
     export->status = store_first_failure(export->status, status);
 }
 
-static void note_record(const struct stream_export *export)
-{
-    if (export->summary != NULL && export->summary->on_record != NULL) {
-        export->summary->on_record(export->summary->context);
-    }
-}
-
 /* ---- the survey ---- */
 
 static enum fs_status read_settings(struct stream_export *export)
@@ -132,7 +125,6 @@ static void survey_record(void *context, const struct store_record *record)
 {
     struct block_survey *survey = context;
     struct store_log *stored = &survey->export->stored;
-    note_record(survey->export);
     stored->last_seq = record->seq > stored->last_seq ? record->seq : stored->last_seq;
     if (record->kind != STORE_ERASED && record->seq > stored->anchor_seq) {
         stored->anchor_seq = record->seq;
@@ -165,6 +157,7 @@ static void survey_blocks(struct stream_export *export)
 {
     uint64_t lowest = 0;
     note(export, store_blocks_open(&export->blocks, &export->folder, &export->err));
+    export->blocks.summary = export->summary;
     export->first_block = export->blocks.count;
     while (export->first_block > 0 && (lowest == 0 || lowest - 1 > export->deleted.after_seq)) {
         uint64_t found = survey_block(export, --export->first_block);
@@ -369,7 +362,6 @@ static void write_message(struct stream_export *export, const struct store_recor
 static void export_record(struct stream_export *export, const struct store_record *record,
                           const char *dest)
 {
-    note_record(export);
     if (record->kind != STORE_MESSAGE || record->seq <= export->written_seq ||
         store_deleted_has(&export->deleted, record->seq)) {
         return;
@@ -401,7 +393,6 @@ static void export_proposed(void *context, const struct store_record *record)
 static void note_tombstone(void *context, const struct store_record *record)
 {
     struct stream_export *export = context;
-    note_record(export);
     if (record->kind == STORE_TOMBSTONE) {
         store_deleted_add(&export->deleted, record->seq, record->seq);
     }

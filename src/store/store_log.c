@@ -228,20 +228,12 @@ static bool replay_entry(void *context, enum store_entry_kind kind, struct store
     return op != STORE_OP_BATCH_COMMIT || end_batch(log, true);
 }
 
-static void note_record(void *context)
-{
-    const struct store_summary *summary = ((const struct store_log *)context)->summary;
-    if (summary != NULL && summary->on_record != NULL) {
-        summary->on_record(summary->context);
-    }
-}
-
 static enum fs_status run_pass(struct store_log *log, const char *folder, const char *group,
                                const char *key, struct store_raft_visitor visitor, struct err *err)
 {
     log->position = log->refused = log->batch_count = 0;
     log->has_stopped = false;
-    visitor.on_record = note_record;
+    visitor.summary = log->summary;
     strbuf_init(&log->inflated, alloc_heap());
     strbuf_init(&log->batch_id, alloc_heap());
     strbuf_init(&log->batch, alloc_heap());

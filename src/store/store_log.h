@@ -4,7 +4,6 @@
 #ifndef FARSHORE_STORE_STORE_LOG_H
 #define FARSHORE_STORE_STORE_LOG_H
 
-#include "farshore/store/store_export.h"
 #include "store_block.h"
 #include "store_deleted.h"
 #include "store_raft.h"

@@ -29,9 +29,6 @@ struct raft_walk {
 static void take_append(void *context, const struct store_record *record)
 {
     struct raft_walk *walk = context;
-    if (walk->visitor.on_record != NULL) {
-        walk->visitor.on_record(walk->visitor.context);
-    }
     if (record->kind != STORE_MESSAGE ||
         (record->seq <= walk->snapshot_index && !walk->visitor.wants_history)) {
         return;
@@ -93,6 +90,7 @@ enum fs_status store_raft_visit(const char *folder, const char *group, const cha
     enum fs_status status = visit_snapshots(&walk, folder, group, err);
     status = store_first_failure(
         status, store_blocks_open(&blocks, &(struct store_folder){folder, group, group, key}, err));
+    blocks.summary = visitor.summary;
     status = store_first_failure(
         status, store_blocks_visit(&blocks, 0, blocks.count,
                                    (struct store_visitor){take_append, &walk}, err));

@@ -21,6 +21,8 @@ enum {
     STORE_OP_BATCH_COMMIT = 17,
 };
 
+struct store_summary;
+
 enum store_entry_kind {
     STORE_ENTRY_OPERATION,
     STORE_ENTRY_SNAPSHOT,
@@ -31,8 +33,8 @@ struct store_raft_visitor {
     /* data is borrowed for the call. Returns false if it is malformed. */
     bool (*take)(void *context, enum store_entry_kind kind, struct store_bytes data);
     void *context;
-    bool wants_history;               /* also the log entries that a snapshot already covers */
-    void (*on_record)(void *context); /* for each record of the log that is read; may be NULL */
+    bool wants_history;                  /* also the log entries that a snapshot already covers */
+    const struct store_summary *summary; /* gets the progress; may be NULL */
 };
 
 /*
