@@ -34,8 +34,9 @@ class Sources(unittest.TestCase):
         self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix="farshore-sources-")))
         # apt knows no mirror of this machine, and the only other one is an empty folder.
         (self.folder / "apt.conf").write_text('Dir::Etc::SourceList "/dev/null";\nDir::Etc::SourceParts "/dev/null";\n')
+        (self.folder / "clang-22").symlink_to("/usr/bin/env")  # The quick tier installs no clang. Any file of a package stands in.
         self.env = {**os.environ, "XDG_CACHE_HOME": str(self.folder), "APT_CONFIG": str(self.folder / "apt.conf"),
-                    "FARSHORE_DEBIAN_MIRROR": f"file:{self.folder}/debian"}
+                    "FARSHORE_DEBIAN_MIRROR": f"file:{self.folder}/debian", "PATH": f"{self.folder}:{os.environ['PATH']}"}
         self.sources = self.folder / "farshore/static/sources"
 
     def build(self, listed=None):
