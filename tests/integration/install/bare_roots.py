@@ -99,7 +99,7 @@ def static_files() -> None:
 def copy_toolchain(root: Root) -> pathlib.Path:
     """The folder for the root's PATH. It is fetched outside, because the root knows only this machine's Debian mirror."""
     programs = pathlib.Path(subprocess.check_output([SOURCE / "scripts/fetch/toolchain"], text=True).strip())
-    subprocess.run(["cp", "--archive", "--parents", programs.parent, root.path], check=True)
+    shutil.copytree(programs.parent, root.path / programs.parent.relative_to("/"), symlinks=True)
     return programs
 
 
