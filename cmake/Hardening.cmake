@@ -6,19 +6,18 @@ target_compile_options(fs_flags INTERFACE
     -Wall -Wextra -Wpedantic -Wshadow -Wconversion -Wsign-conversion -Wformat=2 -Wundef
     -Wstrict-prototypes -Wmissing-prototypes -Wold-style-definition -Wpointer-arith
     -Wwrite-strings -Wcast-qual -Wvla -Wswitch-enum -Wnull-dereference -Wdouble-promotion
-    -fno-common -fstack-protector-strong -fPIE)
+    -fno-common -fstack-protector-strong -fstack-clash-protection -fPIE)
 # A failed assertion names its file from the root of the source, so that no program has a path of its builder.
 target_compile_options(fs_flags INTERFACE -fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=)
 if(CMAKE_C_COMPILER_ID STREQUAL "GNU")
-    target_compile_options(fs_flags INTERFACE -Wlogical-op -Wduplicated-cond -Wduplicated-branches
-                                              -fstack-clash-protection)
+    target_compile_options(fs_flags INTERFACE -Wlogical-op -Wduplicated-cond -Wduplicated-branches)
     # An initializer zeroes the rest of a union and all padding, as with clang. Events and rows are copied whole.
     target_compile_options(fs_flags INTERFACE -fzero-init-padding-bits=all)
-    if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-        target_compile_options(fs_flags INTERFACE -fcf-protection)
-    elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
-        target_compile_options(fs_flags INTERFACE -mbranch-protection=standard)
-    endif()
+endif()
+if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
+    target_compile_options(fs_flags INTERFACE -fcf-protection)
+elseif(CMAKE_SYSTEM_PROCESSOR STREQUAL "aarch64")
+    target_compile_options(fs_flags INTERFACE -mbranch-protection=standard)
 endif()
 if(FS_WERROR)
     target_compile_options(fs_flags INTERFACE -Werror)

@@ -1,4 +1,4 @@
-find_package(Python3 3.14 REQUIRED COMPONENTS Interpreter)
+find_package(Python3 3.15 REQUIRED COMPONENTS Interpreter)
 
 # Each build links some 600 test programs, which mold does fastest. The shipped programs keep the default linker.
 include(CheckLinkerFlag)
