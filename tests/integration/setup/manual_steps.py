@@ -207,7 +207,8 @@ class Reader:
         check("setup names the way to a new account", "setup logins --account SEARCH" in self.shell("farshore setup --mirrors").stdout)
         self.type_all(commands[last + 1:])
         self.site.add_stream("shop", "rg1", "LATE", subjects=["late.>"])
-        check("a new stream needs only its mirror", self.shell("farshore setup --mirrors --yes").returncode == 0)
+        for command in ("farshore setup --mirrors --yes", "farshore setup logins --yes"):
+            check(f"for a new stream, `{command}` succeeds", self.shell(command).returncode == 0)
         self.wait_for_go(commands[last])
 
     def check_hosts(self):
