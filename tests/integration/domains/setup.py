@@ -173,7 +173,8 @@ class Printed:
         return done.stdout
 
     def run_nsc(self):
-        self.shell(f"nsc add operator acme --sys --alg ed25519; nsc add account {ACCOUNT}; nsc edit account {ACCOUNT} --js-disk-storage -1\n"
+        self.shell(f"nsc add operator acme --sys --alg ed25519; nsc add account {ACCOUNT}\n"
+                   f"nsc edit account {ACCOUNT} --js-disk-storage -1\n"
                    f"for user in app limited; do nsc add user $user --account {ACCOUNT}; done\n"
                    + self.denial.replace("ACCOUNT", ACCOUNT).replace("USER", "limited") + "\n"
                    f"for user in app limited; do nsc generate creds --account {ACCOUNT} --name $user --output-file $user.creds; done\n"
