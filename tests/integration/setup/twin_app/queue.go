@@ -79,13 +79,23 @@ func (q *queue) release(p *pod) {
 	q.createConsumer(p)
 }
 
+// Any server may refuse or lose the first pull of a consumer that was just created, so a worker pulls again.
+func next(consumer jetstream.Consumer) (jetstream.Msg, error) {
+	message, err := consumer.Next(jetstream.FetchMaxWait(patience / 3))
+	if err == nil {
+		return message, nil
+	}
+	time.Sleep(time.Second)
+	return consumer.Next(jetstream.FetchMaxWait(patience / 3))
+}
+
 // Takes so many jobs that were not finished before, and reports their numbers.
 func (q *queue) work(p *pod, count int) {
 	consumer := must(p.primary.Consumer(ctx, q.stream, "worker"))
 	mayPostpone := p.random.Intn(2) == 0
 	var taken []int
 	for len(taken) < count {
-		message, err := consumer.Next(jetstream.FetchMaxWait(patience / 3))
+		message, err := next(consumer)
 		if err != nil {
 			break
 		}
