@@ -383,6 +383,12 @@ static bool is_mirror_of(const struct model *model, const struct stream_row *row
            text_equal(model->streams[model->mirrors[row->mirror].origin].stream, origin);
 }
 
+/* False for a stream that was listed, but lost its servers or its leader before its config was read. */
+static bool is_described(const struct stream_row *row)
+{
+    return row != NULL && (row->mirror != ROW_NONE || row->raw_config != NULL);
+}
+
 /* False unless the promoted mirror is a move copy, and no other stream has taken its mirror's name. */
 static bool read_permanent(const struct plan_ctx *ctx, const struct plan_stream *stream,
                            char out[STREAM_NAME_BYTES])
@@ -392,7 +398,7 @@ static bool read_permanent(const struct plan_ctx *ctx, const struct plan_stream 
         return false;
     }
     const struct stream_row *row = find_row(ctx, stream, out);
-    return row == NULL || is_mirror_of(ctx->model, row, stream->origin);
+    return !is_described(row) || is_mirror_of(ctx->model, row, stream->origin);
 }
 
 bool plan_supersedes(const struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -456,9 +462,8 @@ void plan_put_superseded(struct plan_ctx *ctx, const struct plan_stream *stream,
         const char *name = name_in(ctx->plan, stream, region_at(ctx->plan, side));
         const struct stream_row *row = find_row(ctx, stream, name);
         /* The model may never have seen a copy in the dead region, or its config. */
-        bool is_known = row != NULL && (row->mirror != ROW_NONE || row->raw_config != NULL);
         bool may_be_dead = side == 0 && name != NULL && (is_copy || interrupted != NULL);
-        if (is_known ? plan_supersedes(ctx, stream, row) : may_be_dead) {
+        if (is_described(row) ? plan_supersedes(ctx, stream, row) : may_be_dead) {
             PLAN_ARRAY_ADD(&names, JSON_TEXT("name", name));
         }
     }

@@ -1217,6 +1217,19 @@ static void a_failover_promotes_the_copy_and_creates_the_permanent_mirror(void *
     assert_non_null(strstr(plan_world_ids(plan), "supersede.JOBS." IN_RG2_COPY));
 }
 
+static void a_failover_replaces_a_permanent_mirror_whose_config_is_unknown(void **state)
+{
+    (void)state;
+    put_stream(IN_RG1_COPY, RG1, "JOBS", MOVE_COPY(IN_RG1_COPY, "JOBS", IN_RG1));
+    put_stream("JOBS", RG2, NULL, JOBS(IN_RG2));
+    struct event sample = world_stream("APP", "COPY", RG2, 10);
+    world_post(&world, &sample);
+    fail_over_to_rg1(&plan_world_told);
+    assert_non_null(strstr(plan_world_ids(plan), "supersede.JOBS.COPY "));
+    assert_string_equal(plan_world_step(plan, "mirror." IN_RG1_COPY)->subject,
+                        "$JS.API.STREAM.CREATE.COPY");
+}
+
 static void a_failover_prefers_the_permanent_mirror_unless_that_is_still_moving(void **state)
 {
     (void)state;
@@ -1359,6 +1372,7 @@ int main(void)
         TEST(a_server_that_has_not_reported_is_not_full),
         TEST(a_switchover_says_why_a_stream_gets_no_copy),
         TEST(a_failover_promotes_the_copy_and_creates_the_permanent_mirror),
+        TEST(a_failover_replaces_a_permanent_mirror_whose_config_is_unknown),
         TEST(a_failover_prefers_the_permanent_mirror_unless_that_is_still_moving),
         TEST(a_tail_without_a_source_is_reported_as_lost),
         TEST(a_reconcile_after_the_failback_finds_unread_folders_and_refused_messages),
