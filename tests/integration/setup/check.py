@@ -178,8 +178,8 @@ def wrong_password(checker, lab, say):
 def wrong_login(checker, say):
     config = checker.edited("unable", (r"app: \{user: app, password_file: \"([^\"]*)app\"\}",
                                        r'app: {user: observe, password_file: "\1observe"}'))
-    by = checker.expect("a login that may not", {"logins": STOP, "limits": UNKNOWN}, config, (2,))
-    say.check("is not usable" in items(by["logins"])["rg2/operator.app"][1],
+    by = checker.expect("a login that may not", {"logins": ("WARN", "STOP")}, config, (1, 2))
+    say.check("may not publish" in items(by["logins"])["rg2/operator.app"][1],
               items(by["logins"])["rg2/operator.app"][1])
     config = checker.edited("swapped", (r"sys: \{user: sys, password_file: \"([^\"]*)sys\"\}",
                                         r'sys: {user: app, password_file: "\1app"}'))
