@@ -24,8 +24,17 @@ WRITTEN = [json.dumps(number) for number in range(20)]
 AFTER_DEATH = (*guards.AFTER_LOSS, *guards.AFTER_KILLED_RUN, "G15", guards.NO_GUARD)
 
 
+class WithoutWorkers(Incident):
+    """No client pulls, which is a warning once a story has lasted for minutes."""
+
+    def default_settings(self, *arguments, **options):
+        settings = super().default_settings(*arguments, **options)
+        settings["verdict"]["accept"] = [f"no-worker/SHOP/{stream}/{name}" for stream, name in CONSUMERS]
+        return settings
+
+
 def deploy(farshore, stop_at, *names):
-    site = Incident(farshore, stop_at, origins={name: KINDS[name] for name in names}, consumers=CONSUMERS)
+    site = WithoutWorkers(farshore, stop_at, origins={name: KINDS[name] for name in names}, consumers=CONSUMERS)
     for name in names:
         site.publish(name.lower() + ".old", range(20), "east")
     site.wait_until_mirrored()
