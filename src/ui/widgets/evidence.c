@@ -10,13 +10,15 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "farshore/base/duration.h"
 #include "screen.h"
 #include "top.h"
 
 #define RESULT_COLS 18 /* "SILENT  disagrees" */
 #define RESULT_COLS_NARROW 11
 #define AGE_COLS 5
-#define LONG_COLS 100 /* minimum width for the LAST UP and CLASS columns */
+#define BRIEF_NS (3 * NS_PER_S) /* a reconnect after a server's restart takes less */
+#define LONG_COLS 100           /* minimum width for the LAST UP and CLASS columns */
 #define DETAIL_COLS_LEAST 20
 #define LONG_FACTS_COLS 50        /* of all columns except the name and the finding */
 #define KUBE_PREFIX "kubernetes " /* of the API server's signal */
@@ -83,6 +85,12 @@ int evidence_columns_draw(const struct evidence *evidence, const struct area *ar
     return y + 1;
 }
 
+static enum severity severity_of_signal(const struct witness_view *view)
+{
+    bool is_brief = view->life_age_ns >= 0 && view->life_age_ns < BRIEF_NS;
+    return view->says == SAYS_SILENT && is_brief ? SEV_WARN : severity_of_says(view->says);
+}
+
 int evidence_signal_draw(const struct witness_view *signals, size_t count, size_t index,
                          const struct area *area, int y)
 {
@@ -100,7 +108,7 @@ int evidence_signal_draw(const struct witness_view *signals, size_t count, size_
     line_name(&line, ROLE_TEXT, at.name, view->name, &others);
     line.at++;
     int end = line.at + at.result;
-    line_state(&line, severity_of_says(view->says), name_of(&names_witness_says, view->says));
+    line_state(&line, severity_of_signal(view), name_of(&names_witness_says, view->says));
     line_put(&line, ROLE_WARN, !view->is_dissent ? "" : at.is_long ? "  disagrees" : " (!)");
     line_to(&line, end);
     line_age(&line, ROLE_DIM, AGE_COLS, view->age_ns);

@@ -419,6 +419,30 @@ static void a_loss_takes_the_fullest_form_that_fits(void **state)
     assert_string_equal(text, "loss unknown");
 }
 
+static bool is_red_after(int64_t life_age_ns)
+{
+    const struct witness_view signal = {
+        .id = "W1", .name = "connection east", .says = SAYS_SILENT, .life_age_ns = life_age_ns};
+    struct canvas canvas;
+    bool is_red = false;
+    canvas_init(&canvas, 120, 2, LOOK_UTF8);
+    (void)evidence_signal_draw(&signal, 1, 0, &canvas.area, 0);
+    for (int x = 0; x < 120; x++) {
+        is_red = is_red || grid_cell(&canvas.grid, x, 0)->role == ROLE_CRIT;
+    }
+    grid_destroy(&canvas.grid);
+    return is_red;
+}
+
+/* A rolling restart closes the console's own connection, which is back at once. */
+static void a_signal_that_has_just_gone_silent_is_not_red(void **state)
+{
+    (void)state;
+    assert_false(is_red_after(NS_PER_S));
+    assert_true(is_red_after(3 * NS_PER_S));
+    assert_true(is_red_after(-1));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -436,6 +460,7 @@ int main(void)
         cmocka_unit_test(who_disagrees_stays_when_rows_are_few),
         cmocka_unit_test(a_countdown_is_never_shorter_than_it_is),
         cmocka_unit_test(a_loss_takes_the_fullest_form_that_fits),
+        cmocka_unit_test(a_signal_that_has_just_gone_silent_is_not_red),
     };
 
     return cmocka_run_group_tests_name("ui_evidence", tests, NULL, NULL);
