@@ -1408,10 +1408,8 @@ int main(void)
         TEST(a_failback_also_brings_home_streams_that_were_promoted),
         TEST(a_run_resumes_after_its_last_pair_has_moved),
         cmocka_unit_test(only_the_planned_member_of_a_config_changes),
-        cmocka_unit_test_setup_teardown(
-            a_failover_restores_the_retention_and_placement_that_the_move_changed, begin, end),
-        cmocka_unit_test_setup_teardown(a_failover_leaves_a_dead_standby_that_has_origins, begin,
-                                        end),
+        TEST(a_failover_restores_the_retention_and_placement_that_the_move_changed),
+        TEST(a_failover_leaves_a_dead_standby_that_has_origins),
     };
     return test_space() + cmocka_run_group_tests(tests, NULL, NULL);
 }
