@@ -140,7 +140,8 @@ static enum fs_status renew(const char *reported, size_t reported_bytes, const c
     return status;
 }
 
-/* As renew(), with or without the mark of farshore's mirrors. */
+/* As renew(), with or without the mark of farshore's mirrors. A stream that becomes a quiet mirror,
+ * or stops being one, gets the note of that. */
 static enum fs_status renew_marked(struct json_span reported, struct json_span config,
                                    bool has_mark, struct edit *edits, size_t edit_count,
                                    struct strbuf *out, struct err *err)
@@ -148,7 +149,8 @@ static enum fs_status renew_marked(struct json_span reported, struct json_span c
     struct strbuf marked;
     strbuf_init(&marked, out->alloc);
     enum fs_status status = (has_mark ? auto_mark_put : auto_mark_remove)(reported, &marked, err);
-    if (status == ST_OK && stream_config_of(config).mirror.is_quiet) {
+    if (status == ST_OK &&
+        (stream_config_of(config).mirror.is_quiet || stream_config_of(reported).mirror.is_quiet)) {
         struct strbuf plain = marked;
         strbuf_init(&marked, out->alloc);
         status =

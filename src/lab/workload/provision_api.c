@@ -26,6 +26,7 @@
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/queue_window.h"
+#include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
@@ -111,6 +112,8 @@ static void put_mirror(struct json_out *out, const struct provision_item *item)
                               JSON_NESTED("external", JSON_TEXT("api", SHARE_MIRROR_API))));
         json_close(out, '}');
         json_bool(out, "mirror_direct", !item->is_quiet);
+        JSON_ADD(out, JSON_IF(item->is_quiet,
+                              JSON_NESTED("metadata", JSON_TEXT(QUIET_MIRROR_KEY, "true"))));
         return;
     }
     JSON_ADD(out, JSON_NESTED("external", JSON_TEXT("api", JS_DOMAIN_API(item->mirror_domain))));

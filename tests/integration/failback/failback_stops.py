@@ -43,7 +43,10 @@ class Homes(Streams):
         for stream in (owner, copy):
             ids = sorted(str(one) for one in read_stream(scene.port(), stream).values())
             scene.say.check(ids == ["None", "after", "tail"], "%s: %s has each message once %s" % (title, stream, ids))
-            compare(scene, stream, self.before[stream], self.changed)
+            before = self.before[stream]
+            if "farshore.no_gets" in self.before[name + "_MIRROR"]["metadata"]:  # each of the two has been such a mirror
+                before = {**before, "metadata": {**before["metadata"], "farshore.no_gets": "true"}}
+            compare(scene, stream, before, self.changed)
 
 
 class Mirrors(Homes):

@@ -26,6 +26,7 @@
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/mirror_faults.h"
+#include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/plan/plan_pending.h"
 #include "plan_evacuate.h"
@@ -125,6 +126,9 @@ const char *plan_promoted_config(struct plan_ctx *ctx, const struct plan_stream 
     if (!plan_reclaims(stream) && auto_mark_was_set(json_span_text(config))) {
         config = plan_edit_metadata(plan, config, AUTO_MARK_KEY, NULL);
         config = plan_edit_metadata(plan, config, AUTO_MARK_FORMER_KEY, "\"true\"");
+    }
+    if (stream_config_of_text(raws->copy).mirror.is_quiet) {
+        config = plan_edit_metadata(plan, config, QUIET_MIRROR_KEY, "\"true\"");
     }
     return plan_mark_readers(ctx, stream, config);
 }

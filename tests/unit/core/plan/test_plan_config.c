@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/views/view_kept.h"
 #include "support/core/plan_world.h"
 
@@ -92,6 +93,19 @@ static void a_promotion_removes_the_mark_and_only_such_a_mirror_gets_it_back(voi
     assert_string_equal(out.text, plain);
 }
 
+/* A team can create such a mirror by hand, without the note that `setup` gives it. */
+static void a_promotion_notes_that_the_mirror_answered_no_gets(void **state)
+{
+    static const char mirror[] = "{\"name\":\"A_MIRROR\",\"mirror\":{\"name\":\"A\","
+                                 "\"external\":{\"api\":\"" SHARE_MIRROR_API "\"}}}";
+    static const char planned[] = "{\"name\":\"A_MIRROR\",\"subjects\":[\"a\"]}";
+    (void)state;
+    assert_int_equal(plan_renew(mirror, strlen(mirror), planned, strlen(planned), &out, NULL),
+                     ST_OK);
+    assert_false(stream_config_of(json_span_buf(&out)).is_mirror);
+    assert_true(quiet_mirror_is_or_was(json_span_buf(&out)));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -101,6 +115,8 @@ int main(void)
                                         end),
         cmocka_unit_test_setup_teardown(
             a_promotion_removes_the_mark_and_only_such_a_mirror_gets_it_back, begin, end),
+        cmocka_unit_test_setup_teardown(a_promotion_notes_that_the_mirror_answered_no_gets, begin,
+                                        end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
