@@ -391,8 +391,9 @@ static void note_quorum(struct executor *exec, struct step_ctx *ctx,
 
 /* True while a step may be retried. Half a failover is worse than a slow one, so a run that has
  * changed something retries for max_wait_ns while there is no leader or the lock bucket does not
- * respond; such an attempt changes nothing. Before its first change, a run fails at once. The time
- * behind the run's own backlog does not count. */
+ * respond; such an attempt changes nothing. Before its first change, a run fails at once, unless it
+ * relieves a server, which may be the slow leader of the lock's stream. The time behind the run's
+ * own backlog does not count. */
 static bool may_wait(struct attempt *attempt)
 {
     if (link_pace_is_slow(attempt->ctx.link)) {
@@ -400,7 +401,8 @@ static bool may_wait(struct attempt *attempt)
     }
     attempt->wait.time.limit_ns =
         api_stretch(attempt->ctx.api, attempt->exec->options->max_wait_ns);
-    return attempt->exec->has_sent && !wait_is_over(&attempt->wait);
+    bool relieves = step_has_planned(&attempt->ctx, PLAN_RELIEVED);
+    return (attempt->exec->has_sent || relieves) && !wait_is_over(&attempt->wait);
 }
 
 /* Evaluate the step's guards. Retries while they return ST_TIMEOUT and the run may wait. */

@@ -22,6 +22,7 @@ static struct world {
     int64_t now_ns;
     int64_t stretch;       /* of the waits; 0 is 1 */
     int64_t silent_s;      /* no read is answered until then */
+    int64_t lockless_s;    /* the lock cannot be renewed until then */
     int64_t stalled_s;     /* the mirror has no contact until then */
     int step_downs_needed; /* or until it has had so many; 0: none helps */
     int missing;           /* messages, while it is stalled */
@@ -47,9 +48,9 @@ static void put_mirror(struct strbuf *out)
                   "{\"config\":{\"mirror\":{\"name\":\"ORDERS\"},\"num_replicas\":%d},"
                   "\"state\":{\"messages\":5,\"bytes\":90,\"first_seq\":1,\"last_seq\":%d},"
                   "\"mirror\":{\"lag\":0,\"active\":%" PRId64 "},"
-                  "\"cluster\":{\"name\":\"rg1\",\"leader\":\"a\"}}",
+                  "\"cluster\":{\"name\":\"rg1\",\"leader\":\"%s\"}}",
                   world.replicas, 9 - (is_stalled() ? world.missing : 0),
-                  is_stalled() ? world.now_ns : NS_PER_MS);
+                  is_stalled() ? world.now_ns : NS_PER_MS, world.step_downs > 0 ? "b" : "a");
 }
 
 /* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
@@ -112,7 +113,10 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
                                  struct err *err)
 {
     bool is_step_down = strstr(request->subject, "STEPDOWN.ORDERS_MIRROR") != NULL;
-    (void)api, (void)right, (void)err;
+    (void)api, (void)right;
+    if (world.now_ns < world.lockless_s * NS_PER_S) {
+        return err_set(err, ST_TIMEOUT, "cannot write to the lock bucket");
+    }
     if (strstr(request->subject, "STREAM.UPDATE.MOVED") != NULL) {
         is_stopping = true;
         reply->outcome = OUTCOME_OK;
@@ -269,6 +273,24 @@ static void a_move_that_is_interrupted_after_its_request_is_not_refused(void **s
     assert_int_equal(last_outcome, OUTCOME_UNKNOWN);
 }
 
+static void a_relief_waits_for_a_lock_that_the_slow_server_leads(void **state)
+{
+    const struct plan_step relief = {.kind = DO_RELIEVE,
+                                     .id = "relieve.APP/ORDERS_MIRROR",
+                                     .account = "APP",
+                                     .stream = "ORDERS_MIRROR",
+                                     .subject = "$JS.API.STREAM.LEADER.STEPDOWN.ORDERS_MIRROR",
+                                     .values = {{PLAN_RELIEVED, "\"a\""}},
+                                     .value_count = 1};
+    (void)state;
+    world = (struct world){.now_ns = NS_PER_MS, .replicas = 3, .lockless_s = 12};
+    run_steps(
+        &(struct run_options){.steps = &relief, .step_count = 1, .max_wait_ns = 75 * NS_PER_S},
+        &report);
+    assert_int_equal(report.result, RESULT_DONE);
+    assert_int_equal(world.step_downs, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -280,6 +302,7 @@ int main(void)
         cmocka_unit_test(after_a_minute_the_run_is_done_and_names_the_mirror),
         cmocka_unit_test(the_temporary_mirror_stays_while_the_permanent_one_lacks_messages),
         cmocka_unit_test(a_deleted_mirror_is_named_without_that_wait),
+        cmocka_unit_test(a_relief_waits_for_a_lock_that_the_slow_server_leads),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
