@@ -51,6 +51,7 @@ import (
 
 const (
 	requestTimeout = 3 * time.Second
+	exitTimeout    = 2 * time.Minute // for the modes that exit
 	lease          = 3 * time.Second // how long a renewal lets its sender hold the lock
 	takeover       = 5 * time.Second // how long a rival must see no renewal
 )
@@ -635,6 +636,8 @@ func (c *client) read(ctx context.Context, stream string) {
 	}
 	last := info.State.LastSeq
 	for seq := uint64(1); seq <= last; seq++ {
+		// Each message has its own limit, because the time for all of them grows with the incident.
+		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), exitTimeout)
 		check(retry(ctx, func(ctx context.Context) error {
 			var reply struct {
 				Error   *jetstream.APIError
@@ -660,6 +663,7 @@ func (c *client) read(ctx context.Context, stream string) {
 			}
 			return nil
 		}))
+		cancel()
 	}
 }
 
@@ -686,7 +690,7 @@ func main() {
 	flag.Parse()
 	log.SetFlags(log.Ltime | log.Lmicroseconds)
 	dice = rand.New(rand.NewPCG(*seed, 0))
-	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Minute) // for the modes that exit
+	ctx, cancel := context.WithTimeout(context.Background(), exitTimeout)
 	defer cancel()
 	switch mode := flag.Arg(0); mode {
 	case "service":
