@@ -30,12 +30,12 @@
 #define SPANS_MOST 8
 #define CONFLICTS_NAMED 3
 #define NO_ENTRY UINT32_MAX
-#define AT_MASK ((UINT64_C(1) << 45) - 1)
+#define AT_MASK ((UINT64_C(1) << 44) - 1)
 #define OTHER_SEED (HASH_SEED ^ UINT64_C(0x9e3779b97f4a7c15))
 
 struct entry {
     uint64_t key[2];
-    uint64_t at_ms : 45;
+    uint64_t at_ms : 44;
     uint64_t label : 11;
     uint64_t is_unread : 1; /* it has no id, and its key lacks its payload */
     uint64_t has_id : 1;
@@ -45,7 +45,8 @@ struct entry {
     uint64_t is_expired : 1;
     uint64_t has_origin : 1; /* its origin's sequence is known, and ascends */
     uint64_t is_in_doubt : 1;
-    uint32_t offset; /* sequence minus first_seq */
+    uint64_t recurs : 1; /* it has no id, and another entry has the same key */
+    uint32_t offset;     /* sequence minus first_seq */
     uint32_t next;
 };
 
@@ -324,6 +325,24 @@ static struct entry *entry_of(const struct copy_index *index, uint64_t seq)
     return is_it ? &index->entries[at] : NULL;
 }
 
+static bool is_same(const struct entry *entry, const uint64_t key[2], bool has_id)
+{
+    return entry->key[0] == key[0] && entry->key[1] == key[1] && entry->has_id == has_id;
+}
+
+/* Call it when the entry heads its chain. The entries after its nearest twin were marked in their turn. */
+static void mark_recurrence(struct copy_index *index, struct entry *entry)
+{
+    uint32_t at = entry->has_id ? NO_ENTRY : entry->next;
+    while (at != NO_ENTRY && !is_same(&index->entries[at], entry->key, false)) {
+        at = index->entries[at].next;
+    }
+    entry->recurs = at != NO_ENTRY;
+    if (at != NO_ENTRY) {
+        index->entries[at].recurs = 1;
+    }
+}
+
 /* Build the hash chains, in entry order. Without memory nothing matches, and the next call tries
  * again. That copies nothing twice, because the servers drop a message with a duplicate id. */
 static bool link_entries(struct copy_index *index)
@@ -342,6 +361,7 @@ static bool link_entries(struct copy_index *index)
         uint32_t *head = &heads[entry->key[0] & (count - 1)];
         entry->next = *head;
         *head = (uint32_t)i;
+        mark_recurrence(index, entry);
     }
     index->heads = heads;
     index->head_count = count;
@@ -349,11 +369,6 @@ static bool link_entries(struct copy_index *index)
 }
 
 /* ---- the successor's messages ---- */
-
-static bool is_same(const struct entry *entry, const uint64_t key[2], bool has_id)
-{
-    return entry->key[0] == key[0] && entry->key[1] == key[1] && entry->has_id == has_id;
-}
 
 /* Mark every entry with this id, which may repeat. Returns 1 + the last one's index, or 0. */
 static size_t match_id(struct copy_index *index, const uint64_t key[2])
@@ -369,8 +384,14 @@ static size_t match_id(struct copy_index *index, const uint64_t key[2])
     return found;
 }
 
+/* True if another client's message may well have this payload. In a bucket, that is the same value. */
+static bool is_ambiguous(const struct copy_index *index, const struct entry *entry)
+{
+    return !index->options.keeps_newest && (entry->recurs || index->options.has_counters);
+}
+
 /* Mark one unmatched entry with this content and about this time; returns 1 + its index, or 0. That
- * entry and older ones with the same key are unlinked. */
+ * entry and older ones with the same key are unlinked. An ambiguous one is only in doubt. */
 static size_t match_content(struct copy_index *index, const uint64_t key[2], uint64_t at_ms,
                             bool is_copy)
 {
@@ -388,6 +409,10 @@ static size_t match_content(struct copy_index *index, const uint64_t key[2], uin
         }
         bool is_it = !entry->is_there && (is_timeless || entry->at_ms + NEAR_MS >= at_ms);
         *link = entry->next;
+        if (is_it && !is_timeless && is_ambiguous(index, entry)) {
+            entry->is_in_doubt = 1;
+            return 0;
+        }
         if (is_it) {
             entry->is_there = 1;
             return (size_t)at + 1;
@@ -788,7 +813,7 @@ void copy_index_doubt(struct copy_index *index, uint64_t seq)
         entry->is_in_doubt = 1;
     }
     for (size_t i = 0; seq == COPY_ALL_WITH_IDS && i < index->count; i++) {
-        index->entries[i].is_in_doubt = index->entries[i].has_id;
+        index->entries[i].is_in_doubt |= index->entries[i].has_id;
     }
 }
 

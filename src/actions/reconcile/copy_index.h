@@ -6,9 +6,10 @@
  * them. The index takes about 40 bytes per message, whatever the message's size.
  *
  * Two messages match if they have the same Nats-Msg-Id, subject and size, or if one has the id that
- * a copy of the other gets. Without ids, they match one for one on subject and payload within 2 s:
- * both streams captured the same publish. A replicated message is older than all unreplicated ones, so
- * it matches only itself.
+ * a copy of the other gets. Without ids, they match on subject and payload within 2 s: both streams
+ * captured the same publish. That does not hold for a payload that recurs, or for a counter's sum, because
+ * a cut-off region has its own clients. Such a message is missing, and in doubt. A replicated message is
+ * older than all unreplicated ones, so it matches only itself.
  */
 #ifndef FARSHORE_ACTIONS_COPY_INDEX_H
 #define FARSHORE_ACTIONS_COPY_INDEX_H
@@ -36,6 +37,7 @@ struct copy_index_options {
     size_t expected;      /* a size hint, in messages */
     uint64_t successor_seq; /* the last sequence that was replicated to the successor */
     bool keeps_newest;      /* the successor is a KV bucket */
+    bool has_counters;      /* the payloads are sums, which each stream has computed itself */
     uint64_t history;       /* with keeps_newest: the messages that it keeps per subject; 0 all */
     /* From this sequence on, the successor's messages are younger than all indexed ones, whatever the
      * regions' clocks say; 0 if unknown. */
@@ -102,7 +104,7 @@ void copy_index_put_conflicts(const struct copy_index *index, struct strbuf *out
 struct copy_counts {
     uint64_t all, missing, there, old, expired;
     uint64_t conflicting, unkept; /* unkept: those of them that are COPY_CONFLICT */
-    uint64_t in_doubt;            /* of `missing`: the successor may have a retry of them */
+    uint64_t in_doubt;            /* of `missing`: the successor may have them, as from a retry */
 };
 void copy_index_count(const struct copy_index *index, struct copy_counts *out);
 size_t copy_index_size(const struct copy_index *index); /* `all`, without counting */

@@ -646,7 +646,7 @@ static enum fs_status create_index(struct copying *copying, const struct queried
     bool has_conditions = options->holds_conflicts && !successors->keeps_newest;
     /* There a queue's progress is one sequence, which cannot pass a message that stays behind. */
     bool holds_rest = !successors->keeps_all && (options->delivers || options->is_across_domains);
-    uint64_t per_subject = stream_config_of(json_span_buf(&copying->config)).max_msgs_per_subject;
+    const struct stream_config config = stream_config_of(json_span_buf(&copying->config));
     copying->conditions = has_conditions ? conditions_new(holds_rest) : NULL;
     copying->index = copy_index_new(&(struct copy_index_options){
         .stream = options->stream,
@@ -655,7 +655,8 @@ static enum fs_status create_index(struct copying *copying, const struct queried
         .expected = tail_length < own->state.messages ? tail_length : own->state.messages,
         .successor_seq = options->successor_seq,
         .keeps_newest = successors->keeps_newest,
-        .history = successors->keeps_all ? per_subject : 0,
+        .has_counters = config.allow_msg_counter,
+        .history = successors->keeps_all ? config.max_msgs_per_subject : 0,
         .live_seq = own->is_fenced ? successors->state.last_seq + 1 : 0,
         .most_bytes = copying->most_bytes,
         .doubts_names = options->delivers && !successors->keeps_newest,

@@ -279,7 +279,7 @@ void plan_tails_text(const struct plan *plan, struct strbuf *out)
         }
         if (tail->in_doubt > 0) {
             number_print_grouped(missing, (int64_t)tail->in_doubt);
-            STRBUF_PUT(out, ", of which ", missing, " may duplicate a late retry");
+            STRBUF_PUT(out, ", of which ", missing, " may be duplicates");
         }
         print_left_out(tail->expired, "expired", out);
         print_left_out(tail->old, "superseded by newer messages on their subjects", out);

@@ -71,25 +71,25 @@ def message(stream, subject):
 
 
 def check_odd():
-    """Ids, none, no payload, the largest, headers of any bytes; strays that both streams have."""
+    """Ids, none, no payload, the largest, headers of any bytes; a stray that both streams have, and two that only look so."""
     odd = [(subject.replace("odd.", "odd.ODD."), headers.replace(b"OLD", b"ODD"), body) for subject, headers, body in ODD]
-    both = [("ODD.both", b"", b"twice"), ("ODD.both", b"", b"twice")]
-    make_pair("ODD", named("ODD", 30, HAD) + odd + both, both[:1] + named("ODD", 10, HAD) + [("ODD.new", b"", b"new")])
+    both = [("ODD.both", b"", b"once"), ("ODD.vote", b"", b"up"), ("ODD.vote", b"", b"up")]
+    make_pair("ODD", named("ODD", 30, HAD) + odd + both, both[:2] + named("ODD", 10, HAD) + [("ODD.new", b"", b"new")])
     _, lines = call("count", "ODD", "ODD_DR", "count")
-    expect("the tail is counted", lines[0] == "OK 37 messages 11 there 26 missing 0 old 0 others"
-           and "odd.ODD.plain 2 0" in lines and "ODD.both 2 1" in lines, lines)
+    expect("the tail is counted", lines[0] == "OK 38 messages 11 there 27 missing 0 old 0 others"
+           and "odd.ODD.plain 2 0" in lines and "ODD.both 1 1" in lines and "ODD.vote 2 0" in lines, lines)
     _, rows = call("export", "ODD", "ODD_DR", "export")
     rows = [json.loads(row) for row in rows]
-    expect("and exported", len(rows) == 26 and any(["X-Odd", {"base64": "//4gw6k="}] in row["headers"] for row in rows),
+    expect("and exported", len(rows) == 27 and any(["X-Odd", {"base64": "//4gw6k="}] in row["headers"] for row in rows),
            len(rows))
     before = last_seq("ODD_DR")
     _, lines = call("odd", "ODD", "ODD_DR", "0")
-    expect("it is copied", lines[-1].startswith("DONE") and last_seq("ODD_DR") == before + 26, lines, last_seq("ODD_DR"))
+    expect("it is copied", lines[-1].startswith("DONE") and last_seq("ODD_DR") == before + 27, lines, last_seq("ODD_DR"))
     for subject in {row[0] for row in odd}:
         old, new = message("ODD", subject), message("ODD_DR", subject)
         expect(f"{subject} has its bytes", old.get("data") == new.get("data"), len(new.get("data", "")))
     _, lines = call("again", "ODD", "ODD_DR", "0")
-    expect("a second run adds nothing", lines[-1].startswith("DONE") and last_seq("ODD_DR") == before + 26, lines)
+    expect("a second run adds nothing", lines[-1].startswith("DONE") and last_seq("ODD_DR") == before + 27, lines)
 
 
 def check_bucket():

@@ -166,25 +166,54 @@ static void a_message_without_an_id_is_known_by_its_copy(void **state)
     assert_int_equal(counts.missing, 1);
 }
 
-static void what_both_captured_is_matched_one_for_one(void **state)
+static void what_both_captured_is_known_by_its_payload_and_time(void **state)
 {
     (void)state;
-    add(101, 0, "a", NULL, "ping");
+    add(101, 0, "a", NULL, "early");
     add(102, 100, "a", NULL, "ping");
-    add(103, 100.1, "a", NULL, "ping");
-    add(104, 100.2, "a", NULL, "pong");
-    add(105, 100.3, "b", NULL, "ping");
-    const struct stream_message both[] = {message(201, 50, "a", NULL, "ping"),
+    add(103, 100.2, "a", NULL, "pong");
+    add(104, 100.3, "b", NULL, "ping");
+    const struct stream_message both[] = {message(201, 50, "a", NULL, "early"),
                                           message(202, 101.5, "a", NULL, "ping"),
                                           message(203, 104, "a", NULL, "pong")};
     compare(both, 3);
     assert_int_equal(counts.there, 1);
     assert_int_equal(copy_index_fate(index_, 102), COPY_THERE);
-    compare_one(204, 101.6, "a", NULL, "ping");
-    assert_int_equal(copy_index_fate(index_, 103), COPY_THERE);
-    compare_one(205, 101.7, "a", NULL, "ping");
-    assert_int_equal(counts.there, 2);
     assert_int_equal(counts.missing, 3);
+    assert_int_equal(counts.in_doubt, 0);
+}
+
+/* A region that is cut off has its own clients, which send the same payloads as those of the other. */
+static void a_payload_that_recurs_identifies_no_message(void **state)
+{
+    (void)state;
+    add(101, 0, "votes", NULL, "up");
+    add(102, 100, "votes", NULL, "up");
+    add(103, 100.1, "votes", NULL, "up");
+    const struct stream_message others[] = {message(201, 50, "votes", NULL, "up"),
+                                            message(202, 100.5, "votes", NULL, "up"),
+                                            message(203, 100.6, "votes", NULL, "up")};
+    compare(others, 3);
+    copy_index_doubt(index_, COPY_ALL_WITH_IDS);
+    copy_index_count(index_, &counts);
+    assert_int_equal(counts.missing, 3);
+    assert_int_equal(counts.in_doubt, 2);
+    compare_one(300, 900, "votes", "recon:OLD:102", "up");
+    assert_int_equal(copy_index_fate(index_, 102), COPY_THERE);
+    assert_int_equal(counts.missing, 2);
+}
+
+/* Both regions count on from the same value, so one of them can overtake the other. */
+static void an_equal_sum_identifies_no_increment(void **state)
+{
+    (void)state;
+    copy_index_free(index_);
+    index_ = copy_index_new(&(struct copy_index_options){
+        .stream = "OLD", .successor_seq = HEIR_SEQ, .has_counters = true});
+    add(101, 100, "hits", NULL, "{\"val\":\"7\"}");
+    compare_one(201, 100.5, "hits", NULL, "{\"val\":\"7\"}");
+    assert_int_equal(counts.missing, 1);
+    assert_int_equal(counts.in_doubt, 1);
 }
 
 static void one_that_has_no_room_for_an_id_is_known_by_its_payload(void **state)
@@ -195,10 +224,12 @@ static void one_that_has_no_room_for_an_id_is_known_by_its_payload(void **state)
     body[sizeof(body) - 1] = '\0';
     add(101, 0, "a", NULL, body);
     add(102, 0, "a", NULL, "small");
+    add(103, 0, "a", NULL, body);
     compare_one(201, 5000, "a", NULL, "small");
     compare_one(202, 5001, "a", NULL, body);
     assert_int_equal(copy_index_fate(index_, 101), COPY_THERE);
     assert_int_equal(copy_index_fate(index_, 102), COPY_MISSING);
+    assert_int_equal(copy_index_fate(index_, 103), COPY_MISSING);
 }
 
 static void an_old_value_stays_behind_a_newer_one(void **state)
@@ -486,7 +517,10 @@ int main(void)
         cmocka_unit_test_setup_teardown(one_whose_id_is_taken_is_known_by_ours, begin, end),
         cmocka_unit_test_setup_teardown(an_id_that_came_twice_is_there_once, begin, end),
         cmocka_unit_test_setup_teardown(a_message_without_an_id_is_known_by_its_copy, begin, end),
-        cmocka_unit_test_setup_teardown(what_both_captured_is_matched_one_for_one, begin, end),
+        cmocka_unit_test_setup_teardown(what_both_captured_is_known_by_its_payload_and_time, begin,
+                                        end),
+        cmocka_unit_test_setup_teardown(a_payload_that_recurs_identifies_no_message, begin, end),
+        cmocka_unit_test_setup_teardown(an_equal_sum_identifies_no_increment, begin, end),
         cmocka_unit_test_setup_teardown(one_that_has_no_room_for_an_id_is_known_by_its_payload,
                                         begin, end),
         cmocka_unit_test_setup_teardown(an_old_value_stays_behind_a_newer_one, begin, end),
