@@ -1,7 +1,8 @@
 /*
  * step_move_copy.c - END_COPY and SUPERSEDE: delete the mirrors that a planned move no longer needs.
  *
- * Facts: the deletion of a stream without a leader commits without a response.
+ * Facts: the deletion of a stream without a leader commits without a response. With a subject filter,
+ *        STREAM.NAMES lists a stream that has no subjects, such as a mirror, under its name.
  * Rules: neither step deletes a stream that has stopped being a mirror.
  * See:   src/core/plan/moves/plan_move_copy.c; tests/integration/keep_names/move_copies.py
  */
@@ -21,16 +22,27 @@ static bool is_copy(const struct step_ctx *ctx, struct stream_config config)
                : stream_config_mirrors(&config, step->expect);
 }
 
-/* ST_REFUSED if the stream responds, and is not such a mirror. */
-static enum fs_status refuse_other_stream(struct step_ctx *ctx, struct err *err)
+/* YES if the stream is such a mirror, or is gone. Of a silent one, the meta leader shows only whether
+ * it has subjects. */
+static enum step_check check_identity(struct step_ctx *ctx)
 {
     struct api_reply info = {0};
-    bool is_other = step_query_stream(ctx, ctx->step->stream, &info) == STEP_CHECK_YES &&
-                    !is_copy(ctx, step_info_of(&info).config);
+    enum step_check found = step_query_stream(ctx, ctx->step->stream, &info);
+    bool is_other = found == STEP_CHECK_YES && !is_copy(ctx, step_info_of(&info).config);
+    bool is_known = found == STEP_CHECK_YES || info.code == API_NO_STREAM;
     api_reply_end(&info);
-    return is_other ? err_set(err, ST_REFUSED, "%.200s is not a mirror of %.200s any more",
-                              ctx->step->stream, ctx->step->expect)
-                    : ST_OK;
+    ctx->query_wait_ns = 0; /* the meta leader gets the usual time */
+    return is_known ? step_check_of(!is_other) : step_query_listed(ctx, ctx->step->stream);
+}
+
+static enum fs_status refuse_other_stream(struct step_ctx *ctx, struct err *err)
+{
+    enum step_check checked = check_identity(ctx);
+    if (checked == STEP_CHECK_NO) {
+        step_note(ctx, "%.200s is not a mirror of %.200s any more", ctx->step->stream,
+                  ctx->step->expect);
+    }
+    return step_require(ctx, checked, err);
 }
 
 static enum step_check check_deleted(struct step_ctx *ctx)
@@ -147,7 +159,6 @@ static enum fs_status supersede(struct step_ctx *ctx, struct api_reply *reply, s
      * plan. */
     ctx->query_wait_ns = QUERY_LEAST_NS;
     enum fs_status status = refuse_other_stream(ctx, err);
-    ctx->query_wait_ns = 0;
     return status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
 }
 
