@@ -81,22 +81,6 @@ static bool send_limits(struct step_ctx *ctx, const struct stream_info *info,
     return has_worked;
 }
 
-/*
- * A full mirror would drop its oldest message for the marker, and that may be its only one. If the
- * account refuses a higher limit, the marker goes ahead all the same: the next write would drop that
- * message too, whereas a sequence that is used again hides new messages. True if the mirror is full.
- */
-static bool make_room(struct step_ctx *ctx, const struct stream_info *info)
-{
-    uint64_t msgs = info->config.max_msgs, bytes = info->config.max_bytes;
-    bool is_full = (msgs > 0 && info->state.messages >= msgs) ||
-                   (bytes > 0 && info->state.bytes + MARKER_BYTES > bytes);
-    if (is_full) {
-        (void)send_limits(ctx, info, (struct overrides_room){.msgs = 1, .bytes = MARKER_BYTES});
-    }
-    return is_full;
-}
-
 /* A transform or a republish would turn the marker into a message that clients see. */
 static bool applies_to(struct json_span rule, const char *parking)
 {
@@ -113,6 +97,7 @@ struct ending {
     uint64_t marker_seq; /* 0 unless a server has reported it */
     bool is_quiet;       /* the source has not been written for a while */
     bool has_room;       /* this attempt may have raised the mirror's limits */
+    bool lacks_room;     /* that has failed */
     bool has_expired, has_marker, can_publish, allows_ttl, has_counters;
 };
 
@@ -171,6 +156,21 @@ static enum fs_status read_ending(struct step_ctx *ctx, const char *parking, str
     return status == ST_END ? ST_OK : status;
 }
 
+/*
+ * A full mirror would drop its oldest message for the marker, and that may be its only one. If the
+ * account refuses a higher limit, the marker goes ahead all the same: the next write would drop that
+ * message too, whereas a sequence that is used again hides new messages.
+ */
+static void make_room(struct step_ctx *ctx, struct ending *ending)
+{
+    const struct stream_info info = step_info_of(&ending->mirror);
+    uint64_t msgs = info.config.max_msgs, bytes = info.config.max_bytes;
+    bool lacks_bytes = bytes > 0 && info.state.bytes + MARKER_BYTES > bytes;
+    const struct overrides_room room = {.msgs = 1, .bytes = lacks_bytes ? MARKER_BYTES : 0};
+    ending->has_room = lacks_bytes || (msgs > 0 && info.state.messages >= msgs);
+    ending->lacks_room = ending->has_room && !send_limits(ctx, &info, room);
+}
+
 /* The interest in the parking subject may not have reached this server yet. */
 static enum fs_status publish_marker(struct step_ctx *ctx, const char *parking,
                                      struct ending *ending, struct api_reply *reply,
@@ -222,8 +222,7 @@ static enum fs_status pass_marker(struct step_ctx *ctx, const char *parking, str
     const struct plan_step *step = ctx->step;
     enum fs_status status = ST_OK;
     if (!ending->has_marker) {
-        const struct stream_info mirror = step_info_of(&ending->mirror);
-        ending->has_room = make_room(ctx, &mirror);
+        make_room(ctx, ending);
         status = publish_marker(ctx, parking, ending, reply, err);
     }
     if (status != ST_OK || !ending->has_marker) {
@@ -282,9 +281,12 @@ static enum fs_status align(struct step_ctx *ctx, struct ending *ending, struct 
     (void)step_done(
         reply,
         ending->has_expired && !ending->has_marker
-            ? "SEQUENCES UP TO %" PRIu64 " MAY BE USED AGAIN: reopen the stream's watchers%s"
-            : "new messages continue after sequence %" PRIu64 "%s",
+            ? "SEQUENCES UP TO %" PRIu64 " MAY BE USED AGAIN: reopen the stream's watchers%s%s"
+            : "new messages continue after sequence %" PRIu64 "%s%s",
         ending->last_seq,
+        ending->lacks_room && ending->has_marker
+            ? "; THE OLDEST MESSAGE MAY BE DROPPED, because the full stream got no higher limit"
+            : "",
         stays_raised ? "; the stream's limits may be a little higher than its origin's" : "");
     return status;
 }

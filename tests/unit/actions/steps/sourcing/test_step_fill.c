@@ -34,6 +34,7 @@
 static struct {
     char config[1024];
     uint64_t last_seq, markers, reader_seq, acks, source_seq;
+    uint64_t account_bytes; /* the highest max_bytes that the account allows; 0 any */
     bool knows[HELD + 1], source_has_marker;
     unsigned changes_left, changes, reads, infos;
     struct nats_event *gets[64]; /* the replies that wait */
@@ -116,6 +117,10 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     fake.changes_left--;
     fake.changes++;
     if (text_equal(request->subject, JS_STREAM_UPDATE "M")) {
+        if (fake.account_bytes > 0 &&
+            stream_config_of_text(request->body).max_bytes > fake.account_bytes) {
+            return respond(reply, 10047);
+        }
         text_copy(fake.config, sizeof(fake.config), request->body);
         store_markers(0);
     } else if (text_equal(request->subject, JS_STREAM_PURGE "M")) {
@@ -391,6 +396,27 @@ static void align_ends_alike_wherever_a_run_dies(void **state)
     }
 }
 
+static void align_needs_no_space_of_the_account_at_max_msgs(void **state)
+{
+    (void)state;
+    begin(MIRROR(OWN));
+    fake.account_bytes = config_now().max_bytes;
+    fake.source_seq = HELD + 100;
+    assert_true(attempt(&align, "", UINT_MAX, NULL));
+    expect_own_limits();
+    assert_null(strstr(text, "OLDEST MESSAGE"));
+}
+
+static void align_reports_that_its_marker_had_no_space(void **state)
+{
+    (void)state;
+    begin(MIRROR("\"max_msgs\":9000,\"max_bytes\":300000"));
+    fake.account_bytes = config_now().max_bytes;
+    fake.source_seq = HELD + 100;
+    assert_true(attempt(&align, "", UINT_MAX, NULL));
+    assert_non_null(strstr(text, "OLDEST MESSAGE"));
+}
+
 static void limits_that_farshore_070_has_raised_are_lowered(void **state)
 {
     (void)state;
@@ -416,6 +442,8 @@ int main(void)
         cmocka_unit_test(a_few_messages_around_a_gap_are_read_without_a_consumer),
         cmocka_unit_test(a_full_copy_whose_subjects_cannot_be_reserved_gets_no_marker),
         cmocka_unit_test(align_ends_alike_wherever_a_run_dies),
+        cmocka_unit_test(align_needs_no_space_of_the_account_at_max_msgs),
+        cmocka_unit_test(align_reports_that_its_marker_had_no_space),
         cmocka_unit_test(limits_that_farshore_070_has_raised_are_lowered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
