@@ -13,6 +13,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_tier.h"
+#include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/formats/quiet_mirror.h"
@@ -56,10 +57,8 @@ bool setup_is_queue(const struct ready_stream *stream)
 
 bool setup_is_gated(const struct setup_facts *facts, const struct ready_stream *origin)
 {
-    /* The files of such a counter have only its last increments. */
-    const struct stream_config config = stream_config_of_text(origin->config);
-    bool drops_increments = config.allow_msg_counter && config.max_msgs_per_subject > 0;
-    return !text_equal(origin->storage, "memory") && !drops_increments &&
+    return !text_equal(origin->storage, "memory") &&
+           !counters_drop_increments(json_span_text(origin->config)) &&
            ((facts->primary_has_gates && text_equal(origin->region, facts->primary)) ||
             (facts->standby_has_gates && text_equal(origin->region, facts->standby)));
 }

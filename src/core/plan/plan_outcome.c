@@ -144,7 +144,7 @@ static void add_unreplicated(const struct plan *plan, struct outcome_counts *cou
         ADD(" stranded in ", plan->from, ", ");
     }
     if (stranded.range.high != 0 && lost.range.high == 0) {
-        ADD("0");
+        ADD("0 known to be"); /* a power cut may have taken stranded ones from the disks */
     } else {
         message_range_print(lost.range, out, RUN_OUTCOME_BYTES);
     }

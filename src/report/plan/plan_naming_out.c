@@ -20,9 +20,18 @@ static void put_count(struct strbuf *out, int64_t count)
     strbuf_put(out, count > 0 ? text : "");
 }
 
-/* What remains of the messages of an origin that is deleted. */
-static void put_recovery(const struct plan_naming *naming, struct strbuf *out)
+/* The messages that a server has acknowledged, and that its files may lack. */
+static const char *describe_unsynced(const struct plan_stream *stream)
 {
+    return json_is_text(json_span_text(stream->record), "config.persist_mode", "async")
+               ? ", except any that were not yet written at a crash (persist_mode async)"
+               : ", except any that were not yet synced at a power cut";
+}
+
+/* What remains of the messages of an origin that is deleted. */
+static void put_recovery(const struct plan_stream *stream, struct strbuf *out)
+{
+    const struct plan_naming *naming = &stream->naming;
     bool is_emptied = naming->emptied != EMPTY_NOT_CHOSEN,
          has_gates = naming->tail == PLAN_TAIL_GATE;
     if (naming->is_reconciled) {
@@ -30,22 +39,25 @@ static void put_recovery(const struct plan_naming *naming, struct strbuf *out)
                    "keeps its name; its unreplicated messages are copied from the origin first");
         return;
     }
-    if ((has_gates && !is_emptied) ||
-        (naming->tail == PLAN_TAIL_FOLLOWING && naming->unrecoverable == 0)) {
+    if (naming->unrecoverable == 0 &&
+        ((has_gates && !is_emptied) || naming->tail == PLAN_TAIL_FOLLOWING)) {
         strbuf_put(out, has_gates
                             ? "keeps its name; the gates will set its unreplicated messages aside ("
                             : "keeps its name; its tail mirror has the unreplicated messages (");
         put_count(out, naming->recoverable);
         strbuf_put(out, naming->recoverable == 0 ? " known)" : ")");
-        strbuf_put(out, has_gates
-                            ? ", including the last moment before the crash, if the disks survive"
-                            : ", except any from the last moment before the crash");
+        strbuf_put(out, has_gates ? describe_unsynced(stream)
+                                  : ", except any from the last moment before the crash");
         return;
     }
     strbuf_put(out, is_emptied ? "starts EMPTY, with its name and consumers; its messages: "
                                : "keeps its name; unreplicated messages: ");
     put_count(out, naming->recoverable);
     strbuf_put(out, " recoverable after the return, ");
+    if (naming->unrecoverable == 0 && naming->recoverable != 0) {
+        strbuf_put(out, "if they are on disk");
+        return;
+    }
     put_count(out, naming->unrecoverable);
     strbuf_put(out, " lost permanently");
 }
@@ -55,7 +67,7 @@ void plan_naming_words(const struct plan_stream *stream, struct strbuf *out)
     const struct plan_naming *naming = &stream->naming;
 
     if (naming->is_reclaimed) {
-        put_recovery(naming, out);
+        put_recovery(stream, out);
         return;
     }
     if (naming->has_name && naming->emptied != EMPTY_NOT_CHOSEN) {

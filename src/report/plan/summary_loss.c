@@ -83,8 +83,8 @@ static void put_duration(const struct plan *plan, struct strbuf *out)
         STRBUF_PUT(out, plan->loss.bare > 0 ? ", an UNKNOWN number" : ", possibly all",
                    " of them PERMANENTLY");
     } else {
-        STRBUF_PUT(out, ", recoverable if ", plan->from,
-                   deleted.gated == 0 ? " returns" : " restarts with its disks",
+        /* Servers acknowledge a message before they sync it, so intact disks are not enough. */
+        STRBUF_PUT(out, ", recoverable if ", plan->from, " returns with them on disk",
                    deleted.count > deleted.gated ? ", except perhaps the newest" : "");
     }
 }
@@ -477,7 +477,7 @@ static void add_duplicates(struct summary *summary)
     if (count > 0) {
         strbuf_put(&summary->text, "up to ");
         phase_put_count(count, "message", &summary->text);
-        strbuf_put(&summary->text, ", if publishers retried after the duplicate window");
+        strbuf_put(&summary->text, " that the new streams may have already");
         summary_end_row(summary, SUMMARY_FACT, SEV_INFO, "Duplicates");
     }
 }

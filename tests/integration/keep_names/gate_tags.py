@@ -155,7 +155,8 @@ def main():
         plan = site.plan("failover", retry_on=AFTER_LOSS)
         check("a new process has the tags from the observer", plan["streams"][0]["tail_mirror"] == "gate", plan["streams"])
         check("G33 needs no waiver", "G33" not in plan["confirm"], plan["confirm"])
-        check("the plan counts on the gates", "restarts with its disks" in (text := site.farshore("plan", "failover").stdout), text)
+        text = " ".join(site.farshore("plan", "failover").stdout.split())
+        check("the plan counts on the gates", "returns with them on disk" in text and "except perhaps the newest" not in text, text)
         text = site.farshore("plan", "failover", "--verbose").stdout
         check("and that self-fencing is off", "no self-fencing" in text and plan["self_fence_ms"] is None, text)
         done = site.farshore(*site.run_words("failover", plan))

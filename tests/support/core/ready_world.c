@@ -218,6 +218,7 @@ static void put_scanned_config(const struct ready_stream *row, struct strbuf *ra
     json_text_if_any(&out, "storage", row->storage);
     json_int(&out, "num_replicas", row->replicas);
     json_int(&out, "max_bytes", row->limits.bytes);
+    json_int(&out, "max_msgs_per_subject", row->limits.msgs_per_subject);
     json_bool(&out, "allow_msg_counter", row->has_counters);
     json_bool(&out, "allow_msg_schedules", row->has_schedules);
     if (row->subjects != NULL) {

@@ -25,4 +25,10 @@ static inline bool counters_are_in_memory(struct json_span config)
     return counters_are_on(config) && json_is_text(config, "storage", "memory");
 }
 
+/* True if the stream's files have only the last increments, so that a gate cannot save them all. */
+static inline bool counters_drop_increments(struct json_span config)
+{
+    return counters_are_on(config) && json_u64(config, "max_msgs_per_subject") > 0;
+}
+
 #endif

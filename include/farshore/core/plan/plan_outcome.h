@@ -13,7 +13,7 @@ struct plan_request;
 void plan_name_left_out(struct plan *plan, const struct plan_request *request);
 
 /*
- * "5 streams failed over, 140-265 messages stranded in rg1, 0 lost"; "" if the plan has nothing to count.
+ * "5 streams failed over, 140-265 messages stranded in rg1, 0 known to be lost"; "" if there is no count.
  * It does not grow with the number of streams. The run adds the messages that its steps have copied.
  * Returns the numbers of the text.
  */

@@ -14,6 +14,7 @@
 #include "core/util/versions.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_tier.h"
+#include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/plan/relocate.h"
@@ -47,17 +48,28 @@ static bool has_promoted_name(const struct plan *plan)
     return at < plan->stream_count;
 }
 
+static bool is_tail_saved(const struct plan_stream *stream)
+{
+    const struct plan_naming *naming = &stream->naming;
+    return naming->tail == PLAN_TAIL_FOLLOWING ||
+           (naming->tail == PLAN_TAIL_GATE &&
+            (naming->has_tail_mirror ||
+             !counters_drop_increments(plan_recorded_origin(stream).raw)));
+}
+
 static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
     static const char *const reasons[] = {[PLAN_TAIL_MISSING] = " has no tail mirror: ",
                                           [PLAN_TAIL_UNKNOWN] =
                                               "'s tail mirror was never observed: ",
                                           [PLAN_TAIL_LAGGING] = "'s tail mirror was lagging: ",
-                                          [PLAN_TAIL_SMALL] = "'s tail mirror is too small: "};
+                                          [PLAN_TAIL_SMALL] = "'s tail mirror is too small: ",
+                                          [PLAN_TAIL_GATE] = " has no tail mirror: "};
     static const char *const kinds[] = {[PLAN_TAIL_MISSING] = "no-tail",
                                         [PLAN_TAIL_UNKNOWN] = "tail-unknown",
                                         [PLAN_TAIL_LAGGING] = "tail-lagging",
-                                        [PLAN_TAIL_SMALL] = "tail-small"};
+                                        [PLAN_TAIL_SMALL] = "tail-small",
+                                        [PLAN_TAIL_GATE] = "no-tail"};
     const struct plan_naming *naming = &stream->naming;
     struct ready_number count;
     const char *unwatched = plan_leaves_living(ctx->plan, ctx->model, ctx->from)
@@ -69,9 +81,10 @@ static void find_unrecoverable(struct guard_ctx *ctx, const struct plan_stream *
         naming->unrecoverable >= 0 ? ready_print(&count, naming->unrecoverable) : "",
         naming->unrecoverable == 1 ? " acknowledged message " : " acknowledged messages ",
         naming->tail == PLAN_TAIL_MISSING ? "will be" : "may be", " permanently deleted",
-        !ctx->plan->has_gates ? ""
-        : unwatched != NULL   ? GUARD_JOIN(ctx, "; ", unwatched, " has no working watcher")
-                              : "; a gate cannot save a stream in memory");
+        !ctx->plan->has_gates            ? ""
+        : naming->tail == PLAN_TAIL_GATE ? "; its files have only each counter's last increments"
+        : unwatched != NULL ? GUARD_JOIN(ctx, "; ", unwatched, " has no working watcher")
+                            : "; a gate cannot save a stream in memory");
     guard_day(ctx)->outlook =
         naming->tail == PLAN_TAIL_UNKNOWN ? OUTLOOK_UNOBSERVED : OUTLOOK_HOLDS;
     guard_set_risk(ctx, RISK_UNRECOVERABLE, naming->unrecoverable);
@@ -135,8 +148,7 @@ static void check_tails(struct guard_ctx *ctx)
     const struct plan_range range = guard_range(ctx);
     for (uint32_t i = range.begin; i < range.end; i++) {
         const struct plan_stream *stream = &plan->streams[i];
-        if (needs_tail_check(ctx, stream) && stream->naming.tail != PLAN_TAIL_FOLLOWING &&
-            stream->naming.tail != PLAN_TAIL_GATE) {
+        if (needs_tail_check(ctx, stream) && !is_tail_saved(stream)) {
             (stream->naming.tail == PLAN_TAIL_GAPS ? find_skipped : find_unrecoverable)(ctx,
                                                                                         stream);
         }

@@ -222,12 +222,18 @@ static int64_t bytes_per_s(const struct ready_ctx *ctx, const struct ready_strea
                       tail->first_ns > 0 ? wide_scale(tail->bytes, NS_PER_S, span_ns) : 0);
 }
 
-/* Are its files set aside, however the region returns? */
+/* Do its files have all its messages, and do gates set them aside? A counter may keep only its last increments. */
+static bool is_gated(const struct ready_ctx *ctx, const struct ready_stream *origin)
+{
+    bool drops_increments = origin->has_counters && origin->limits.msgs_per_subject > 0;
+    return !text_equal(origin->storage, "memory") && !drops_increments &&
+           has_gates(ctx, origin->region);
+}
+
+/* Are its messages set aside, however the region returns? */
 static enum tri is_preserved(const struct ready_ctx *ctx, const struct ready_stream *origin)
 {
-    return !text_equal(origin->storage, "memory") && has_gates(ctx, origin->region)
-               ? ready_has_watchers(ctx, origin->region)
-               : TRI_NO;
+    return is_gated(ctx, origin) ? ready_has_watchers(ctx, origin->region) : TRI_NO;
 }
 
 /* A tail mirror discards its oldest messages, so it saves only the end of a longer outage. */
@@ -314,7 +320,7 @@ static void judge_origin(struct ready_ctx *ctx, const struct ready_stream *origi
         ITEM(ctx, READY_GO, name, "needs no tail mirror: the gates and watchers of ",
              origin->region, " set its files aside",
              is_saved == TRI_UNKNOWN ? ", provided that the watchers run" : "");
-    } else if (!text_equal(origin->storage, "memory") && has_gates(ctx, origin->region)) {
+    } else if (is_gated(ctx, origin)) {
         counts->unwatched++;
         ctx->cause.follows = "watchers";
         ITEM(ctx, READY_WARN, name, "no tail mirror, and not every server of ", origin->region,

@@ -427,7 +427,9 @@ static void take_tail(struct plan_ctx *ctx, struct plan_stream *stream)
                           count_sampled(ctx, stream, origin, is_whole));
     }
     naming->recoverable = count_recoverable(naming->tail, &known);
-    if (known.all >= 0 && naming->recoverable >= 0) {
+    if (name == NULL && counters_drop_increments(json_span_text(plan_raws_of(ctx, stream).own))) {
+        naming->unrecoverable = known.all; /* any of them may be gone from the files */
+    } else if (known.all >= 0 && naming->recoverable >= 0) {
         naming->unrecoverable = known.all - naming->recoverable;
     } else {
         naming->unrecoverable = covers_tail(naming->tail) ? 0 : known.all;

@@ -107,7 +107,7 @@ static void the_demo_s_failover_has_at_most_93_plain_words(void **state)
     guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     fill_form(plan, &report, PLAN_PAGE_SUMMARY);
     const char *text = draw(world.model, 120, 36);
-    assert_non_null(strstr(text, "recoverable if rg1 restarts with its disks"));
+    assert_non_null(strstr(text, "recoverable if rg1 returns with them on disk"));
     assert_non_null(strstr(text, "noted"));
     assert_in_range(count_words(text), 60, DEMO_WORDS_MOST);
     expect_none_of(text, jargon, ARRAY_COUNT(jargon));

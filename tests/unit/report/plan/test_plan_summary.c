@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "farshore/core/formats/plan_phase.h"
+#include "farshore/report/plan_out.h"
 #include "farshore/report/plan_summary.h"
 #include "support/core/plan_world.h"
 
@@ -48,7 +49,7 @@ static void each_verb_says_what_it_does(void **state)
         {VERB_FAILOVER, true,
          "move 2 streams and 2 consumers to rg2; DNS is not changed: point clients to rg2 "
          "yourself",
-         "20 messages (up to 28, own estimate), recoverable if rg1 returns"},
+         "20 messages (up to 28, own estimate), recoverable if rg1 returns with them on disk"},
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
         plan_world_begin("2.15.2", 7);
@@ -230,13 +231,15 @@ static void an_unknown_loss_is_never_a_number(void **state)
                         .to = "rg2",
                         .loss = {.mirrors = 2, .unknown = 2, .high = -1}};
     (void)state;
-    assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "an UNKNOWN number of messages, recoverable if rg1 returns");
+    assert_string_equal(
+        row_of(&plan, NULL, "You lose"),
+        "an UNKNOWN number of messages, recoverable if rg1 returns with them on disk");
     plan.loss =
         (struct total_loss_view){.mirrors = 2, .unknown = 1, .bare = 1, .low = 3, .high = 9};
-    assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "at least 3 messages, recoverable if rg1 returns; the loss of 1 "
-                        "stream is UNKNOWN");
+    assert_string_equal(
+        row_of(&plan, NULL, "You lose"),
+        "at least 3 messages, recoverable if rg1 returns with them on disk; the loss of 1 "
+        "stream is UNKNOWN");
 }
 
 static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
@@ -262,12 +265,12 @@ static void what_a_deleted_origin_takes_with_it_is_permanent(void **state)
     assert_string_equal(row_of(&plan, NULL, "You lose"),
                         "3 messages (up to 312), possibly all of them PERMANENTLY");
     stream.naming.unrecoverable = 0;
-    assert_string_equal(
-        row_of(&plan, NULL, "You lose"),
-        "3 messages (up to 312), recoverable if rg1 returns, except perhaps the newest");
+    assert_string_equal(row_of(&plan, NULL, "You lose"),
+                        "3 messages (up to 312), recoverable if rg1 returns with them on disk, "
+                        "except perhaps the newest");
     stream.naming.tail = PLAN_TAIL_GATE;
     assert_string_equal(row_of(&plan, NULL, "You lose"),
-                        "3 messages (up to 312), recoverable if rg1 restarts with its disks");
+                        "3 messages (up to 312), recoverable if rg1 returns with them on disk");
     assert_non_null(strstr(row_of(&plan, NULL, "You must"), "rg1's frozen or cut-off servers"));
 }
 
@@ -319,7 +322,7 @@ static void it_says_what_a_region_does_that_is_only_cut_off(void **state)
     (void)state;
     assert_string_equal(
         row_of(&plan, NULL, "You lose"),
-        "0 messages (up to 312 so far), recoverable if rg1 restarts with its disks");
+        "0 messages (up to 312 so far), recoverable if rg1 returns with them on disk");
     assert_string_equal(row_of(&plan, NULL, "More loss"),
                         "up to 12 messages a second, if rg1 is only cut off");
     assert_true(says_if_alive(&plan, "a lock can have two holders until the network heals"));
@@ -522,6 +525,28 @@ static void an_accepted_risk_is_not_counted_as_a_warning(void **state)
     assert_string_equal(row_of_findings(rows, 3, "Checks"), "1 warned, 1 accepted, 0 passed");
 }
 
+static void expect_words(const struct plan_stream *stream, const char *end)
+{
+    struct strbuf words;
+    strbuf_init(&words, alloc_heap());
+    plan_naming_words(stream, &words);
+    assert_true(words.length >= strlen(end));
+    assert_string_equal(words.text + words.length - strlen(end), end);
+    strbuf_destroy(&words);
+}
+
+static void no_stream_is_promised_messages_that_its_disks_may_lack(void **state)
+{
+    struct plan_stream stream = {
+        .naming = {.is_reclaimed = true, .tail = PLAN_TAIL_GATE, .recoverable = 9}};
+    (void)state;
+    expect_words(&stream, "(up to 9), except any that were not yet synced at a power cut");
+    stream.record = "{\"config\":{\"persist_mode\":\"async\"}}";
+    expect_words(&stream, "except any that were not yet written at a crash (persist_mode async)");
+    stream.naming.emptied = EMPTY_FOR_LIMIT;
+    expect_words(&stream, "up to 9 recoverable after the return, if they are on disk");
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -539,6 +564,7 @@ int main(void)
         cmocka_unit_test(folders_without_a_proof_are_a_permanent_loss),
         cmocka_unit_test(the_stream_that_loses_most_is_named),
         cmocka_unit_test(every_step_of_every_verb_has_a_phase),
+        cmocka_unit_test(no_stream_is_promised_messages_that_its_disks_may_lack),
         cmocka_unit_test(an_unknown_loss_is_never_a_number),
         cmocka_unit_test(what_a_deleted_origin_takes_with_it_is_permanent),
         cmocka_unit_test(it_says_what_a_region_does_that_is_only_cut_off),

@@ -464,6 +464,18 @@ static void with_gates_only_a_stream_in_memory_needs_a_tail_mirror(void **state)
     expect_text("watchers", READY_GO, "not saved, in memory without a tail mirror: AGENTESE");
 }
 
+static void a_counter_that_drops_increments_needs_a_tail_mirror_despite_gates(void **state)
+{
+    (void)state;
+    remove_stream("FARSHORE_TAIL_AGENTESE");
+    install_gates(6);
+    run_watchers(TRI_YES);
+    ORIGIN->has_counters = true;
+    expect_text("tails", READY_GO, "needs no tail mirror");
+    ORIGIN->limits.msgs_per_subject = 1;
+    expect_text("tails", READY_WARN, "--tail-mirrors");
+}
+
 #define WITHOUT(name) cmocka_unit_test_setup_teardown(name, without, end)
 #define WITH(name) cmocka_unit_test_setup_teardown(name, with, end)
 
@@ -493,6 +505,7 @@ int main(void)
         WITH(a_tail_mirror_must_cover_lag_warn_unless_watchers_do),
         WITH(a_consumer_with_one_replica_is_named),
         WITH(with_gates_only_a_stream_in_memory_needs_a_tail_mirror),
+        WITH(a_counter_that_drops_increments_needs_a_tail_mirror_despite_gates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

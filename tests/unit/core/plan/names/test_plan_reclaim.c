@@ -674,12 +674,15 @@ static void a_watcher_that_was_broken_before_the_outage_is_a_warning(void **stat
     }
 }
 
-static void expect_outcome(const char *before, const char *after)
+/* The counts are those that are read from the text of earlier releases, which ended in `released`. */
+static void expect_outcome(const char *before, const char *after, const char *released)
 {
     char outcome[RUN_OUTCOME_BYTES], expected[RUN_OUTCOME_BYTES];
     char json[COUNTS_BYTES], json_of_text[COUNTS_BYTES];
     const struct outcome_counts counts = plan_outcome_print(plan, outcome);
-    const struct outcome_counts in_text = outcome_counts_read(NULL, outcome);
+    (void)snprintf(expected, sizeof(expected), "%s, %d-%d messages %s", before, (int)plan->loss.low,
+                   (int)plan->loss.high, released);
+    const struct outcome_counts in_text = outcome_counts_read(NULL, expected);
     assert_string_equal(outcome_counts_json(&counts, json),
                         outcome_counts_json(&in_text, json_of_text));
     (void)snprintf(expected, sizeof(expected), "%s, %d-%d messages %s", before, (int)plan->loss.low,
@@ -691,14 +694,16 @@ static void the_outcome_calls_messages_stranded_only_if_a_reconcile_can_copy_the
 {
     put_x(ORIGIN("X", LIMITS), 1);
     kill_gated_primary(3);
-    expect_outcome("1 stream failed over", "stranded in rg1, 0 lost");
+    expect_outcome("1 stream failed over", "stranded in rg1, 0 known to be lost",
+                   "stranded in rg1, 0 lost");
     end(state);
     begin(state);
     put_x(ORIGIN("X", LIMITS), 1);
     kill_gated_primary(0);
-    expect_outcome("1 stream failed over", "lost");
+    expect_outcome("1 stream failed over", "lost", "lost");
     make(VERB_PROMOTE, false);
-    expect_outcome("1 mirror promoted", "stranded in rg1, 0 lost");
+    expect_outcome("1 mirror promoted", "stranded in rg1, 0 known to be lost",
+                   "stranded in rg1, 0 lost");
 }
 
 static void a_reconciles_outcome_says_that_it_reads_only_some_streams(void **state)
@@ -735,6 +740,23 @@ static void gates_cover_neither_memory_nor_a_server_without_one(void **state)
     put_x(ORIGIN("X", LIMITS ",\"storage\":\"memory\""), 1);
     kill_gated_primary(3);
     expect("G33:X", GUARD_WARN, "a gate cannot save a stream in memory");
+}
+
+static void gates_do_not_save_increments_that_a_counter_has_dropped(void **state)
+{
+    static const char config[] = ORIGIN("X", LIMITS COUNTERS ",\"max_msgs_per_subject\":1");
+    put_x(config, 1);
+    kill_gated_primary(3);
+    expect("G33:X", GUARD_WARN, "its files have only each counter's last increments");
+    assert_int_equal(plan->streams[0].naming.unrecoverable, plan->streams[0].loss.high);
+    assert_true(json_is_text(json_span_text(plan->streams[0].record), "tail", "gate"));
+    end(state);
+    begin(state);
+    put_x(config, 1);
+    put_tail(1, 60, TAIL);
+    kill_gated_primary(3);
+    assert_null(finding("G33:X"));
+    assert_int_equal(plan->streams[0].naming.unrecoverable, 0);
 }
 
 static void a_mirror_that_would_drop_writes_is_corrected_before_it_takes_them(void **state)
@@ -1582,6 +1604,7 @@ static int run_tests_of_the_gates(void)
         TEST(a_watcher_that_was_broken_before_the_outage_is_a_warning),
         TEST(a_tail_mirror_is_still_held_where_there_are_gates),
         TEST(gates_cover_neither_memory_nor_a_server_without_one),
+        TEST(gates_do_not_save_increments_that_a_counter_has_dropped),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
