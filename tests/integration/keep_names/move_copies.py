@@ -8,6 +8,7 @@ import sys
 import guards
 import parts
 from checks import check, retry
+from gate import export, local_subjects, start_after_gates
 from on_call import AFTER_MOVE, HOME, SWITCHED, Incident, skip_old_servers
 from servers import server_version
 
@@ -109,6 +110,39 @@ def source_dies(farshore, stop_at):
         check_recovery(site, machine, "west")
 
 
+class Gated(WithoutWorkers):
+    def server_config(self, region, name):
+        return super().server_config(region, name).replace("server_tags: [", 'server_tags: ["farshore:gate", ')
+
+
+def gates_save_newest_jobs(farshore, stop_at):
+    """East dies with the only live copy of three queues: TASKS and NEWS are about to leave, and TEXTS is leaving."""
+    origins = {"TASKS": KINDS["TASKS"], "NEWS": KINDS["NEWS"], "TEXTS": {**KINDS["TASKS"], "subjects": ["texts.>"]}}
+    with Gated(farshore, stop_at, origins=origins, consumers={(name, "worker"): {} for name in origins}, has_tails=False) as site:
+        for name in origins:
+            site.publish(name.lower() + ".old", range(10), "east")
+        site.wait_until_mirrored()
+        site.wait_until_saved()
+        machine = site.machine()
+        for name in origins:
+            kill_switchover(site, machine, "west", name, "move", "intent")
+            site.publish(name.lower() + ".late", range(10, 20), "east")
+        site.wait_until_saved()
+        site.request("$JS.API.STREAM.UPDATE.TEXTS", {**site.info("TEXTS")["config"], "placement": {"cluster": "west"}})
+        retry("a replica of TEXTS in west", lambda: "TEXTS" in local_subjects(site, "west-n1"))
+        site.lose("east")
+        run = fail_over(site, machine, "east", "west")
+        check("the failover is DONE", run.code == 0, run.text)
+        for name in origins:
+            check(f"{name} has the jobs of its paused copy", site.payloads(name, "west") == WRITTEN[:10], site.payloads(name, "west"))
+        start_after_gates(site, site.regions["east"])
+        site.wait_for_meta_leader()
+        run = machine.begin("reconcile", "--from", "east", "--to", "west", *export(site), retry_on=guards.AFTER_RESTART)
+        check("the reconcile is DONE", run.code == 0, run.text)
+        for name in origins:
+            check(f"{name} has every job", site.payloads(name) == WRITTEN, site.payloads(name))
+
+
 def own_streams_moving(farshore, stop_at):
     """The new primary dies while the lock, the state and the journal all leave it, so that none of them has a quorum."""
     with deploy(farshore, stop_at, "ORDERS") as site:
@@ -140,7 +174,7 @@ def except_what_does_not_fit(farshore, stop_at):
 
 
 def main():
-    for part in parts.select([destination_dies, source_dies, own_streams_moving, except_what_does_not_fit]):
+    for part in parts.select([destination_dies, source_dies, gates_save_newest_jobs, own_streams_moving, except_what_does_not_fit]):
         skip_old_servers()
         part(*sys.argv[1:])
 
