@@ -110,6 +110,7 @@ struct state_store {
     uint8_t copy_count, first_copy; /* the latter as in struct state_request, until copy_until_ns */
     int64_t copy_until_ns;
     bool has_changed_source; /* the open requests wait in vain */
+    bool has_copied_values;  /* more than the heartbeat was read from a copy */
     struct own_route route;
     ev_timer ticker;
     bool is_stopped, is_up, is_ready_reported;

@@ -211,6 +211,19 @@ static void take_part(struct state_store *store, const struct state_answer *answ
     want->had[answer->request.part - 1] = 1;
 }
 
+/* A copy without a quorum still responds, with old values. So the bucket replaces what a copy gave. */
+static void note_source(struct state_store *store, const struct state_request *request)
+{
+    if (request->copy > 0) {
+        store->has_copied_values = store->has_copied_values || request->key != STATE_OBSERVER;
+    } else if (store->has_copied_values) {
+        store->has_copied_values = store->is_known = false;
+        store->copy_until_ns = 0;
+        memset(store->was_read, 0, sizeof(store->was_read));
+        state_read_begin(store);
+    }
+}
+
 void state_read_answered(struct state_store *store, const struct state_answer *answer)
 {
     struct state_want *want = &store->wants[answer->request.key];
@@ -219,6 +232,7 @@ void state_read_answered(struct state_store *store, const struct state_answer *a
     }
     switch (answer->result) {
     case STATE_DONE:
+        note_source(store, &answer->request);
         take_part(store, answer);
         break;
     case STATE_ABSENT:

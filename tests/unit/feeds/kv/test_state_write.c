@@ -319,6 +319,29 @@ static void each_domain_is_written_and_has_its_own_role(void **state)
     assert_non_null(strstr(said, "rg1: bucket FARSHORE_STATE does not respond"));
 }
 
+static void answer_get(enum state_key key, uint8_t copy)
+{
+    state_read_answered(store,
+                        &(struct state_answer){.request = {.key = key, .part = 1, .copy = copy},
+                                               .result = STATE_DONE,
+                                               .parts = 1});
+}
+
+/* The last server of a sick region still responds for its copy, which has stopped following. */
+static void what_a_copy_gave_is_read_again_once_the_bucket_responds(void **state)
+{
+    (void)state;
+    store->model = NULL;
+    answer_get(STATE_OBSERVER, 1);
+    answer_get(STATE_OBSERVER, 0);
+    assert_false(state_store_is_partly_read(store));
+    answer_get(STATE_CONSUMERS, 1);
+    answer_get(STATE_OBSERVER, 0);
+    assert_true(state_store_is_partly_read(store));
+    assert_int_equal(
+        count_requests("$JS.API.DIRECT.GET.KV_FARSHORE_STATE.$KV.FARSHORE_STATE.streams"), 1);
+}
+
 static void a_reader_reports_in_time_that_it_has_no_heartbeat(void **state)
 {
     (void)state;
@@ -391,6 +414,8 @@ int main(void)
     static const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(
             a_reader_polls_the_heartbeat_each_second_while_a_plan_may_wait, begin, end),
+        cmocka_unit_test_setup_teardown(what_a_copy_gave_is_read_again_once_the_bucket_responds,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(a_reader_reports_in_time_that_it_has_no_heartbeat, begin,
                                         end),
         cmocka_unit_test_setup_teardown(a_new_connection_is_used_at_once, begin, end),
