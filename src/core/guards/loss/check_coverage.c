@@ -17,7 +17,7 @@
 #include "farshore/core/formats/tail_record.h"
 
 struct coverage {
-    uint32_t streams;
+    uint32_t streams, emptied;
     bool has_unprotected;
 };
 
@@ -76,6 +76,7 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
             }
         }
     }
+    all->emptied += fate->action == FATE_EMPTY && worst != READY_STOP ? 1 : 0;
     all->has_unprotected |= worst == READY_STOP && text_equal(fate->other_region, ctx->primary);
     ITEM(ctx, worst, name, text.length > 0 ? text.text : "mirror ",
          text.length > 0        ? ""
@@ -255,8 +256,11 @@ static void report_primary(struct ready_ctx *ctx, const struct coverage *all)
 {
     struct ready_number count, stops;
     EVIDENCE(ctx, ready_print(&count, all->streams),
-             all->streams == 1 ? " stream in " : " streams in ", ctx->primary, ", ",
-             ready_print(&stops, ready_count(ctx, READY_STOP)),
+             all->streams == 1 ? " stream in " : " streams in ", ctx->primary, ", ");
+    if (all->emptied > 0) {
+        EVIDENCE(ctx, ready_print(&count, all->emptied), " would start EMPTY; of the others, ");
+    }
+    EVIDENCE(ctx, ready_print(&stops, ready_count(ctx, READY_STOP)),
              " without a mirror and not in accept_loss");
     ready_report_unknown(ctx, ", ");
     if (ready_count(ctx, READY_WARN) > 0) {

@@ -91,6 +91,19 @@ static void a_ready_deployment_has_nothing_to_fix(void **state)
     assert_int_equal(report.line_count, 0);
 }
 
+static void the_coverage_counts_a_stream_that_would_start_empty(void **state)
+{
+    (void)state;
+    (void)add_unmirrored("A");
+    world_post(&world, &(struct event){.type = EVT_SETTINGS,
+                                       .u.settings = {.interval_ns = NS_PER_S,
+                                                      .hold_ns = world.model->hold_ns,
+                                                      .keeps_names = true,
+                                                      .accept_empty = "1000000:APP/A"}});
+    assert_non_null(strstr(judge("coverage")->evidence.text,
+                           "1 would start EMPTY; of the others, 0 without a mirror"));
+}
+
 static void missing_mirrors_are_one_problem(void **state)
 {
     static const char *const names[] = {"B", "C", "D", "E", "F"};
@@ -187,6 +200,8 @@ int main(void)
         cmocka_unit_test(every_check_states_its_consequence),
         cmocka_unit_test(every_guard_of_the_day_has_a_consequence_or_a_check),
         cmocka_unit_test_setup_teardown(a_ready_deployment_has_nothing_to_fix, begin, end),
+        cmocka_unit_test_setup_teardown(the_coverage_counts_a_stream_that_would_start_empty, begin,
+                                        end),
         cmocka_unit_test_setup_teardown(missing_mirrors_are_one_problem, begin, end),
         cmocka_unit_test_setup_teardown(a_queue_with_an_uncovered_subject_is_offered_a_mirror_first,
                                         begin, end),
