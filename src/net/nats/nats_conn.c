@@ -458,14 +458,15 @@ static bool has_failed_in(const char *function)
 }
 
 /* Did the server take the login, and then wait for something before it refused, or never reply? Its first
- * PING comes after about 2 s in any case, and nats.c gives up at that. */
+ * PING comes after about 2 s in any case, and nats.c gives up at that. Before 3.8 its timeout shows as an
+ * empty reply (nats_lib.c). */
 static bool is_unanswered(natsStatus status, int64_t took_ns)
 {
     natsStatus last = NATS_OK;
     const char *text = nats_GetLastError(&last);
-    bool is_pinged =
-        status == NATS_PROTOCOL_ERROR && text != NULL && strstr(text, "got 'PING") != NULL;
-    return ((status == NATS_CONNECTION_AUTH_FAILED || is_pinged) && took_ns >= SLOW_REFUSAL_NS) ||
+    bool lacks_reply = status == NATS_PROTOCOL_ERROR && text != NULL &&
+                       (strstr(text, "got 'PING") != NULL || strstr(text, "got ''") != NULL);
+    return ((status == NATS_CONNECTION_AUTH_FAILED || lacks_reply) && took_ns >= SLOW_REFUSAL_NS) ||
            (status == NATS_TIMEOUT && has_failed_in("_sendConnect"));
 }
 

@@ -1,5 +1,5 @@
 /*
- * nats_lib.c - open and close nats.c, once in a process.
+ * nats_lib.c - open and close nats.c, once in a process, and correct its older versions.
  *
  * How:   signals, except faults, are blocked around nats_Open(), so that its threads never take one
  *        that belongs to the loop.
@@ -8,11 +8,13 @@
  */
 #include "farshore/net/nats_lib.h"
 
+#include <dlfcn.h>
 #include <signal.h>
 
 #include <nats/nats.h>
 #include <openssl/crypto.h>
 
+#include "farshore/base/assert.h"
 #include "farshore/base/system.h"
 #include "farshore/base/thread.h"
 
@@ -36,6 +38,29 @@ __attribute__((constructor)) static void disable_openssl_exit_handler(void)
 {
     (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
 }
+
+#if NATS_VERSION_NUMBER < 0x030800 && !defined(FS_STATIC)
+natsStatus natsSock_Read(void *socket, char *buffer, size_t bytes, int *count);
+
+static typeof(natsSock_Read) *real_read;
+
+__attribute__((constructor)) static void find_real_read(void)
+{
+    *(void **)&real_read = dlsym(RTLD_NEXT, "natsSock_Read");
+    FS_ASSERT(real_read != NULL);
+}
+
+/*
+ * The dynamic linker prefers this definition to that of nats.c. Before 3.8, its loop that reads the reply to a
+ * login ignores every error but a closed connection. After the timeout it would take a whole core, grow its
+ * buffer, and in the end reject the reply. Only that loop passes no count.
+ */
+natsStatus natsSock_Read(void *socket, char *buffer, size_t bytes, int *count)
+{
+    natsStatus status = real_read(socket, buffer, bytes, count);
+    return status != NATS_OK && count == NULL ? NATS_CONNECTION_CLOSED : status;
+}
+#endif
 
 enum fs_status nats_lib_open(struct err *err)
 {

@@ -17,7 +17,7 @@ static const struct {
     uint32_t since; /* the first version that has it, as in NATS_VERSION_NUMBER */
     const char *text;
 } features[] = {
-    {0x030800, "the fix for a busy loop when a server goes silent during login (3.8.0)"},
+    {0x030800, "the fix for a busy loop during a slow login (3.8.0); farshore adds its own"},
     {0x030900, "TLS handshake first: handshake_first, tls_first, --tlsfirst (3.9.0)"},
     {0x030b00, "a lock between TLS reads and writes (3.11.0); farshore adds its own"},
     {NEVER, "WebSocket: use nats:// or tls:// URLs, not ws:// or wss://"},

@@ -98,6 +98,7 @@ static void a_close_that_leaves_a_thread_behind_leaves_no_call_behind(void **sta
 
 struct sink {
     int listener, port;
+    bool is_silent; /* after its INFO */
     pthread_t thread;
 };
 
@@ -113,7 +114,7 @@ static void *swallow(void *context)
     for (ssize_t count = 1; count > 0;) {
         count = recv(client, heard, sizeof(heard) - 1, 0);
         heard[count > 0 ? count : 0] = '\0';
-        if (strstr(heard, "PING") != NULL) {
+        if (strstr(heard, "PING") != NULL && !sink->is_silent) {
             (void)!send(client, "PONG\r\n", 6, MSG_NOSIGNAL);
         }
         if (strstr(heard, "PUB slow") != NULL) {
@@ -167,7 +168,7 @@ static void what_left_is_told_with_its_reply(void **state)
 {
     (void)state;
     struct err err = {0};
-    struct sink sink;
+    struct sink sink = {0};
     struct received heard = {.mutex = PTHREAD_MUTEX_INITIALIZER,
                              .changed = PTHREAD_COND_INITIALIZER};
     struct nats_conn *conn = NULL;
@@ -215,7 +216,7 @@ static void decode_slowly(void *context, size_t subscription, const struct nats_
 static void a_slow_callback_within_the_wait_is_no_timeout(void **state)
 {
     (void)state;
-    struct sink sink;
+    struct sink sink = {0};
     struct received heard = {.mutex = PTHREAD_MUTEX_INITIALIZER,
                              .changed = PTHREAD_COND_INITIALIZER};
     struct nats_conn *conn = NULL;
@@ -257,7 +258,7 @@ static void expect_reason(const char *first, const char *second, const char *wan
     const char *urls[] = {first, second};
     struct nats_conn_options options = {.name = "test",
                                         .urls = urls,
-                                        .url_count = 2,
+                                        .url_count = second != NULL ? 2 : 1,
                                         .handler = {.context = &heard,
                                                     .on_state = hear_state,
                                                     .on_message = on_message,
@@ -290,6 +291,18 @@ static void a_host_name_that_does_not_resolve_is_named(void **state)
     close(unused);
 }
 
+static void a_login_without_a_reply_ends_at_its_timeout(void **state)
+{
+    (void)state;
+    struct sink sink = {.is_silent = true};
+    char url[64];
+    sink_open(&sink);
+    (void)snprintf(url, sizeof(url), "nats://127.0.0.1:%d", sink.port);
+    expect_reason(url, NULL, "no reply to the login");
+    pthread_join(sink.thread, NULL);
+    close(sink.listener);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -297,6 +310,7 @@ int main(void)
         cmocka_unit_test(what_left_is_told_with_its_reply),
         cmocka_unit_test(a_slow_callback_within_the_wait_is_no_timeout),
         cmocka_unit_test(a_host_name_that_does_not_resolve_is_named),
+        cmocka_unit_test(a_login_without_a_reply_ends_at_its_timeout),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
