@@ -1,7 +1,7 @@
 /*
  * nats_listen.h - subscriptions that begin and end while a connection (nats_conn.h) is open.
  *
- * Thread  any. Neither call waits.
+ * Thread  any. No call waits.
  */
 #ifndef FARSHORE_NET_NATS_LISTEN_H
 #define FARSHORE_NET_NATS_LISTEN_H
@@ -17,6 +17,10 @@
  */
 enum fs_status nats_listen_begin(struct nats_conn *conn, const char *sibling,
                                  const struct nats_subscription *subscription);
+
+/* The same for an index beyond those of the options. Does nothing if that index has a subscription. */
+enum fs_status nats_listen_once(struct nats_conn *conn, size_t index,
+                                const struct nats_subscription *subscription);
 
 /* End the subscriptions with this subject. */
 void nats_listen_end(struct nats_conn *conn, const char *subject);

@@ -30,6 +30,7 @@
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/write_probe_header.h"
+#include "farshore/net/nats_listen.h"
 #include "nats_client_impl.h"
 #include "nats_share.h"
 
@@ -594,24 +595,29 @@ void nats_link_delivery_inbox(const struct nats_link *link, size_t index,
                    (char)(index < 26 ? 'a' + index : 'A' + index - 26));
 }
 
-/* Subscriptions: the replies, those of the options, and last the delivery inboxes. */
+enum fs_status nats_link_listen(struct nats_link *link, size_t index)
+{
+    const struct nats_client_options *options = &link->client->options;
+    char inbox[NATS_INBOX_BYTES];
+    FS_ASSERT(options->takes_deliveries && link->share == NULL && index < NATS_DELIVERY_INBOXES);
+    nats_link_delivery_inbox(link, index, inbox);
+    return nats_listen_once(
+        link->conn, 1 + options->subscription_count + index,
+        &(struct nats_subscription){inbox, options->max_msgs, options->max_bytes});
+}
+
+/* Subscriptions: the replies, and those of the options. The indexes of the delivery inboxes follow. */
 static enum fs_status open_connection(struct nats_link *link, const struct nats_endpoint *endpoint,
                                       struct err *err)
 {
     const struct nats_client_options *options = &link->client->options;
     char replies[NATS_INBOX_BYTES + 2];
-    char inboxes[NATS_DELIVERY_INBOXES][NATS_INBOX_BYTES];
-    struct nats_subscription subscriptions[1 + MAX_SUBSCRIPTIONS + NATS_DELIVERY_INBOXES] = {
+    struct nats_subscription subscriptions[1 + MAX_SUBSCRIPTIONS] = {
         {replies, options->max_msgs, options->max_bytes}};
     size_t count = 1;
     (void)snprintf(replies, sizeof(replies), "%s.*", link->inbox);
     for (size_t i = 0; i < options->subscription_count; i++) {
         subscriptions[count++] = options->subscriptions[i];
-    }
-    for (size_t i = 0; options->takes_deliveries && i < NATS_DELIVERY_INBOXES; i++) {
-        nats_link_delivery_inbox(link, i, inboxes[i]);
-        subscriptions[count++] =
-            (struct nats_subscription){inboxes[i], options->max_msgs, options->max_bytes};
     }
     const struct nats_conn_options wanted = {.name = options->name,
                                              .urls = endpoint->urls,

@@ -58,6 +58,12 @@ enum fs_status nats_request_start(struct nats_queue *queue, struct nats_link *li
 enum fs_status nats_link_publish(struct nats_link *link, const struct nats_outgoing *message,
                                  uint64_t id, int64_t wait_ns);
 
+/*
+ * Subscribe to a delivery inbox, before anything that is published later. That waits for its first use,
+ * because all servers learn of each subscription, and most links never take a delivery.
+ */
+enum fs_status nats_link_listen(struct nats_link *link, size_t index);
+
 /* Under the mutex: count a reply, which may complete the request and free the entry. */
 void nats_request_count_reply(struct request_entry *entry, int64_t rtt_ns);
 

@@ -1034,6 +1034,22 @@ enum fs_status nats_listen_begin(struct nats_conn *conn, const char *sibling,
     return is_added ? ST_OK : ST_NO_MEMORY;
 }
 
+enum fs_status nats_listen_once(struct nats_conn *conn, size_t index,
+                                const struct nats_subscription *subscription)
+{
+    pthread_mutex_lock(&conn->mutex);
+    const struct conn_subscription *own = conn->subscriptions;
+    while (own != NULL && own->index != index) {
+        own = own->next;
+    }
+    bool is_added = own == NULL && append_subscription(conn, index, subscription);
+    pthread_mutex_unlock(&conn->mutex);
+    if (is_added) {
+        submit_changes(conn);
+    }
+    return own != NULL || is_added ? ST_OK : ST_NO_MEMORY;
+}
+
 void nats_listen_end(struct nats_conn *conn, const char *subject)
 {
     for (struct conn_subscription *own = conn->subscriptions; own != NULL; own = own->next) {

@@ -322,6 +322,9 @@ struct nats_queue *nats_queue_open(struct nats_client *client)
 struct nats_queue *nats_queue_open_stream(struct nats_link *link,
                                           const struct nats_stream_options *options)
 {
+    if (options->takes_deliveries && nats_link_listen(link, options->inbox) != ST_OK) {
+        return NULL;
+    }
     return open_queue(link->client, link, options);
 }
 

@@ -3,7 +3,7 @@ fs_test(api_account WRAP nats_conn_open nats_conn_publish nats_conn_stop nats_co
         clock_mono_ns)
 fs_test(api_judge)
 fs_test(api_list WRAP api_read)
-fs_test(api_permissions WRAP nats_conn_open nats_conn_stop nats_conn_publish)
+fs_test(api_permissions WRAP nats_conn_open nats_conn_stop nats_conn_publish nats_listen_once)
 fs_test(api_route WRAP nats_conn_open nats_conn_stop clock_mono_ns)
 fs_test(lock WRAP api_read api_send api_route_to permit_check_valid nanosleep clock_mono_ns
         clock_suspended_ns)

@@ -36,6 +36,8 @@ enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
 enum fs_status __wrap_nats_conn_publish(struct nats_conn *conn,
                                         const struct nats_outgoing *message);
 void __wrap_nats_conn_stop(struct nats_conn *conn);
+enum fs_status __wrap_nats_listen_once(struct nats_conn *conn, size_t index,
+                                       const struct nats_subscription *subscription);
 
 enum fs_status __wrap_nats_conn_open(struct nats_conn **out,
                                      const struct nats_conn_options *options, struct err *err)
@@ -66,6 +68,15 @@ void __wrap_nats_conn_stop(struct nats_conn *conn)
 {
     (void)conn;
 }
+
+enum fs_status __wrap_nats_listen_once(struct nats_conn *conn, size_t index,
+                                       const struct nats_subscription *subscription)
+{
+    (void)conn;
+    (void)index;
+    (void)subscription;
+    return ST_OK;
+}
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 static int begin(void **state)
@@ -75,7 +86,7 @@ static int begin(void **state)
     const struct api_login login = {
         .region = "rg2", .urls = &url, .url_count = 1, .inbox_prefix = LONG_PREFIX};
     memset(&test, 0, sizeof(test));
-    return api_open(&test.api, &(struct api_options){"o", "r", &login, 1, false}, NULL) == ST_OK
+    return api_open(&test.api, &(struct api_options){"o", "r", &login, 1, NULL}, NULL) == ST_OK
                ? 0
                : -1;
 }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/base/wall_clock.h"
 #include "farshore/net/nats_queue.h"
 #include "support/net/fake_conn.h"
@@ -20,7 +21,25 @@ static struct {
     struct nats_link links[2];
     struct nats_queue *queue;
     struct nats_event *event; /* that was taken last */
+    unsigned listens;
+    size_t listened_index; /* of the last one */
+    char listened_subject[NATS_INBOX_BYTES];
 } test;
+
+/* NOLINTBEGIN(bugprone-reserved-identifier,cert-dcl37-c) */
+enum fs_status __wrap_nats_listen_once(struct nats_conn *conn, size_t index,
+                                       const struct nats_subscription *subscription);
+
+enum fs_status __wrap_nats_listen_once(struct nats_conn *conn, size_t index,
+                                       const struct nats_subscription *subscription)
+{
+    (void)conn;
+    test.listens++;
+    test.listened_index = index;
+    text_copy(test.listened_subject, sizeof(test.listened_subject), subscription->subject);
+    return ST_OK;
+}
+/* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 static int begin(void **state)
 {
@@ -208,6 +227,24 @@ static void a_stream_queue_numbers_replies_and_breaks_at_a_gap(void **state)
     nats_queue_close(writer);
 }
 
+static void a_link_subscribes_only_to_the_delivery_inboxes_that_it_uses(void **state)
+{
+    char inbox[NATS_INBOX_BYTES];
+    (void)state;
+    assert_int_equal(fake_nats.conns[0].subscription_count, 1);
+    nats_queue_close(
+        nats_queue_open_stream(&test.links[0], &(struct nats_stream_options){.numbers = 3}));
+    assert_int_equal(test.listens, 0);
+    struct nats_queue *reader = nats_queue_open_stream(
+        &test.links[0], &(struct nats_stream_options){.takes_deliveries = true, .inbox = 7});
+    nats_link_delivery_inbox(&test.links[0], 7, inbox);
+    assert_int_equal(test.listens, 1);
+    assert_string_equal(test.listened_subject, inbox);
+    fake_deliver(0, test.listened_index, "orders.1", "stored");
+    assert_int_equal(take(reader, 0), ST_OK);
+    nats_queue_close(reader);
+}
+
 static void ask_server(const char *subject, const char *server_id)
 {
     char body[128];
@@ -242,6 +279,7 @@ int main(void)
         ONE(a_closed_queue_forgets_its_requests),
         ONE(a_watching_queue_gets_states_and_errors),
         ONE(a_stream_queue_numbers_replies_and_breaks_at_a_gap),
+        ONE(a_link_subscribes_only_to_the_delivery_inboxes_that_it_uses),
         cmocka_unit_test_setup_teardown(
             the_connections_own_server_sets_the_time_but_no_leaf_or_application, begin, end),
     };
