@@ -14,6 +14,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/util/edit.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
 #include "write_impl.h"
@@ -66,6 +67,18 @@ void write_poll_usage(struct write_probe *probe, int64_t now_ns)
     }
 }
 
+/* The counts of API requests differ in each reply, and would have all of it recorded again. NULL without memory. */
+static char *copy_usage(struct json_span info)
+{
+    static const struct edit without_counts = {"api", NULL};
+    struct strbuf text;
+    strbuf_init(&text, alloc_heap());
+    bool is_edited = edit_object(info.text, info.length, &without_counts, 1, &text, NULL) == ST_OK;
+    char *copy = is_edited ? strdup(text.text) : NULL;
+    strbuf_destroy(&text);
+    return copy;
+}
+
 void write_read_usage(const struct nats_reply *reply)
 {
     const struct nats_message *message = reply->message;
@@ -74,7 +87,7 @@ void write_read_usage(const struct nats_reply *reply)
     if (info.length < USAGE_BYTES && json_is_valid(info) && !json_has(info, "error")) {
         struct write_usage space;
         write_decode_usage(info.text, info.length, &space);
-        free(atomic_exchange(&conn->usage, strndup(info.text, info.length)));
+        free(atomic_exchange(&conn->usage, copy_usage(info)));
         nats_reply_post(reply, &space, sizeof(space));
     }
 }
@@ -93,10 +106,11 @@ static void share_space(const struct write_conn *conn, const struct write_usage 
 void write_take_usage(struct write_conn *conn, const struct nats_result *result)
 {
     char *usage = atomic_exchange(&conn->usage, NULL);
-    const struct event event = {.type = EVT_ACCOUNT_USAGE,
-                                .u.account_usage = {.account_key = conn->account_key,
-                                                    .age_ns = result->rtt_ns,
-                                                    .raw = usage}};
+    /* Finer digits would be noise in the recording. */
+    int64_t age_ns = (result->rtt_ns / NS_PER_MS + 1) * NS_PER_MS;
+    const struct event event = {
+        .type = EVT_ACCOUNT_USAGE,
+        .u.account_usage = {.account_key = conn->account_key, .age_ns = age_ns, .raw = usage}};
     /* The connection may have been in another account when it sent the request. */
     if (usage != NULL && conn->account_state == WRITE_ACCOUNT_KNOWN &&
         result->request->sent_ns >= conn->up_ns) {

@@ -264,6 +264,15 @@ static void the_long_usage_of_an_account_with_tiers_arrives_whole(void **state)
     assert_int_equal(test.usage_bytes, strlen(body));
 }
 
+static void the_usage_leaves_out_the_counts_of_requests(void **state)
+{
+    (void)state;
+    connect_login(0, 1);
+    reply_account(0, "ASHOP");
+    reply(0, JS_ACCOUNT_INFO, "{\"storage\":7,\"api\":{\"total\":58,\"errors\":6}}");
+    assert_int_equal(test.usage_bytes, strlen("{\"storage\":7}"));
+}
+
 int main(void)
 {
 #define ONE(name) cmocka_unit_test_setup_teardown(name, begin, end)
@@ -271,6 +280,7 @@ int main(void)
         ONE(a_subject_is_probed_only_in_its_own_account),
         ONE(two_logins_of_one_account_probe_once),
         ONE(the_long_usage_of_an_account_with_tiers_arrives_whole),
+        ONE(the_usage_leaves_out_the_counts_of_requests),
         ONE(the_only_login_works_without_user_info_and_without_a_note),
         ONE(one_of_several_logins_is_looked_up_by_the_view),
         ONE(the_account_is_established_again_after_a_reconnect),
