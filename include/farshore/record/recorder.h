@@ -59,7 +59,7 @@ struct recorder_source {
 struct recorder_limits {
     int64_t frame_ns;        /* a frame closes after so long (120 s) */
     int64_t frame_bytes;     /* or after so many bytes of event lines (1 MiB) */
-    int64_t snapshot_events; /* a frame begins with a snapshot after so many events (65,536) */
+    int64_t snapshot_events; /* between snapshots (65,536; with may_widen, 262,144) */
     int64_t buffer_bytes;    /* lines that wait for the writer (16 MiB) */
     int64_t flush_ns;        /* what was recorded reaches the file after so long (1 s) */
     int64_t retry_ns;        /* after a write failed (5 s) */
@@ -74,7 +74,7 @@ struct recorder_options {
     struct recorder_source source;
     struct recorder_limits limits;
     bool is_hurried; /* CPU time counts more than the size of the file */
-    bool may_widen;  /* that size counts more than memory: see event_delta_set_wide() */
+    bool may_widen;  /* that size counts more than memory and seeks: see event_delta_set_wide() */
 };
 
 struct recorder_state {

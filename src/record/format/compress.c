@@ -1,8 +1,9 @@
 /*
  * compress.c - text into one zstd frame, in memory, with the hash of its bytes.
  *
- * How:   a 128 KiB window is enough, because events repeat every few KiB. Lazy matching comes
- *        within 2 % of zstd's optimal parser on a console's events, at a third of the time.
+ * How:   a 128 KiB window is enough for a small deployment, whose events repeat every few KiB. With 100
+ *        accounts, those of the slower polls are 350 KiB apart. Lazy matching comes within 2 % of zstd's
+ *        optimal parser on a console's events, at a third of the time.
  *        COMPRESS_BALANCED takes a fifth of that time for 6 % more bytes, and COMPRESS_FASTEST a fifteenth.
  * Rules: frames have no checksum, so that an empty block can end a torn one. The SHA-256 chain and
  *        the index detect damage instead.
@@ -16,7 +17,6 @@
 #include "farshore/base/array.h"
 #include "farshore/base/hex.h"
 
-#define WINDOW_LOG 17
 #define CHAIN_LOG 17
 #define MATCH_BYTES 5
 #define KEPT_BYTES (256 << 10)
@@ -33,7 +33,6 @@ static enum fs_status set_up(ZSTD_CCtx *zstd, struct err *err)
         ZSTD_cParameter parameter;
         int value;
     } values[] = {{ZSTD_c_compressionLevel, 16},
-                  {ZSTD_c_windowLog, WINDOW_LOG},
                   {ZSTD_c_chainLog, CHAIN_LOG},
                   {ZSTD_c_minMatch, MATCH_BYTES},
                   {ZSTD_c_checksumFlag, 0}};
@@ -67,10 +66,11 @@ enum fs_status compress_begin(struct compressor *compressor, enum compress_effor
                               struct err *err)
 {
     static const struct {
-        int strategy, search_log, hash_log;
-    } efforts[] = {[COMPRESS_SMALLEST] = {ZSTD_btlazy2, 7, 14},
-                   [COMPRESS_BALANCED] = {ZSTD_lazy2, 4, 15},
-                   [COMPRESS_FASTEST] = {ZSTD_dfast, 7, 14}};
+        int strategy, search_log, hash_log, window_log;
+    } efforts[] = {[COMPRESS_SMALLEST] = {ZSTD_btlazy2, 7, 14, 17},
+                   [COMPRESS_BALANCED] = {ZSTD_lazy2, 4, 15, 17},
+                   [COMPRESS_WIDE] = {ZSTD_lazy2, 4, 17, 20},
+                   [COMPRESS_FASTEST] = {ZSTD_dfast, 7, 14, 17}};
     ZSTD_CCtx *zstd = compressor->zstd;
     strbuf_reset(&compressor->out);
     if (EVP_DigestInit_ex(compressor->hash, EVP_sha256(), NULL) != 1) {
@@ -88,6 +88,10 @@ enum fs_status compress_begin(struct compressor *compressor, enum compress_effor
     if (status == ST_OK) {
         status = zstd_status(ZSTD_CCtx_setParameter(zstd, ZSTD_c_hashLog, efforts[effort].hash_log),
                              err);
+    }
+    if (status == ST_OK) {
+        status = zstd_status(
+            ZSTD_CCtx_setParameter(zstd, ZSTD_c_windowLog, efforts[effort].window_log), err);
     }
     return status;
 }

@@ -22,7 +22,8 @@ void compress_destroy(struct compressor *compressor);
 enum compress_effort {
     COMPRESS_SMALLEST,
     COMPRESS_BALANCED, /* up to a tenth larger, in less than half the time */
-    COMPRESS_FASTEST,  /* up to twice as large, in a tenth of the time */
+    COMPRESS_WIDE, /* as balanced, and finds repeats within a whole frame, for 1.5 MiB of memory */
+    COMPRESS_FASTEST, /* up to twice as large, in a tenth of the time */
 };
 
 /* A new frame; what was not taken of the one before is dropped. */

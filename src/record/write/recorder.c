@@ -31,6 +31,8 @@
 #define SNAPSHOT_SMALL_BYTES (2 << 20)
 #define SNAPSHOT_SIZES 16     /* a snapshot is due after so many times its size of lines */
 #define EVENT_LEAST_BYTES 256 /* an event counts as so many, because a seek applies each one */
+/* With may_widen. A snapshot, and the events that are written in full after it, repeat what the file has. */
+#define RARE_SNAPSHOT_EVENTS 262144
 #define KIND_BYTES 32
 #define TEXT_BYTES 200
 #define SNAPSHOT_LEAST_BYTES (64 << 10)
@@ -222,11 +224,12 @@ static bool needs_snapshot(const struct recorder *recorder, bool is_new_file)
     uint64_t size = recorder->snapshot_bytes > SNAPSHOT_LEAST_BYTES ? recorder->snapshot_bytes
                                                                     : SNAPSHOT_LEAST_BYTES;
     bool is_small = recorder->snapshot_bytes <= SNAPSHOT_SMALL_BYTES;
-    uint64_t least_bytes = is_small ? 0 : recorder->events_since * EVENT_LEAST_BYTES;
+    bool has_many_events = (int64_t)recorder->events_since >= recorder->limits.snapshot_events;
+    bool is_outweighed = is_small
+                             ? recorder->bytes_since >= recorder->snapshot_bytes
+                             : recorder->events_since * EVENT_LEAST_BYTES / SNAPSHOT_SIZES >= size;
     bool is_due =
-        (is_small && (int64_t)recorder->events_since >= recorder->limits.snapshot_events &&
-         recorder->bytes_since >= recorder->snapshot_bytes) ||
-        recorder->bytes_since / SNAPSHOT_SIZES >= size || least_bytes / SNAPSHOT_SIZES >= size;
+        (has_many_events && is_outweighed) || recorder->bytes_since / SNAPSHOT_SIZES >= size;
     return recorder->is_broken || is_new_file || recorder->source.snapshot == NULL ||
            (is_due && !recorder->is_size_pending);
 }
@@ -470,6 +473,9 @@ enum fs_status recorder_open(const struct recorder_options *options, struct reco
     struct recorder *recorder = calloc(1, sizeof(*recorder));
     if (recorder == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
+    }
+    if (own.may_widen && own.limits.snapshot_events == 0) {
+        own.limits.snapshot_events = RARE_SNAPSHOT_EVENTS;
     }
     apply_default_limits(&own.limits);
     recorder->source = own.source;

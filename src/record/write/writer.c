@@ -162,8 +162,10 @@ static enum compress_effort choose_effort(struct writer *writer, const struct me
     if (writer->is_hurried || is_behind(writer, message)) {
         return COMPRESS_FASTEST;
     }
-    bool is_small = before->line_bytes > 0 && before->line_bytes < SMALL_BYTES;
-    return is_small ? COMPRESS_SMALLEST : COMPRESS_BALANCED;
+    if (before->line_bytes == 0) {
+        return COMPRESS_BALANCED;
+    }
+    return before->line_bytes < SMALL_BYTES ? COMPRESS_SMALLEST : COMPRESS_WIDE;
 }
 
 /* A new frame in the open file, with the lines of its snapshot. */

@@ -587,6 +587,61 @@ static void thousands_of_unchanged_consumers_take_almost_no_space(void **state)
     assert_intact(path, RECORDING_INTACT);
 }
 
+/* Over 128 KiB of lines that compress badly, and are the same each time. Returns the recording's size. */
+static uint64_t put_round_of_notes(void)
+{
+    struct recorder_state recorded;
+    uint64_t random = 7;
+    for (int i = 0; i < 4000; i++) {
+        char text[64];
+        random = random * UINT64_C(6364136223846793005) + 1442695040888963407U;
+        (void)snprintf(text, sizeof(text), "%020llu", (unsigned long long)random);
+        world_note(&world, text);
+    }
+    recorder_sync(world.recorder);
+    world_await_synced(&world);
+    recorder_state(world.recorder, &recorded);
+    return recorded.bytes;
+}
+
+static void a_large_deployment_does_not_store_distant_repeats_again(void **state)
+{
+    (void)state;
+    struct recorder_options options = world_options(&world);
+    uint64_t size = 0, first = 0, least = UINT64_MAX;
+    world_open(&world, &options);
+    for (int round = 0; round < 10; round++) {
+        uint64_t grown = put_round_of_notes() - size;
+        size += grown;
+        first = round == 0 ? grown : first;
+        least = grown < least ? grown : least;
+    }
+    assert_in_range(least, 0, first / 4);
+    world_close(&world, ST_OK);
+}
+
+/* In a recording of 125,000 events. */
+static uint64_t count_snapshots(bool is_observer)
+{
+    struct recorder_options options = world_options(&world);
+    uint64_t before = world.snapshots;
+    options.may_widen = is_observer;
+    options.limits.frame_bytes = 20000;
+    world_open(&world, &options);
+    for (int i = 0; i < 125; i++) {
+        (void)report_consumers(1000);
+    }
+    world_close(&world, ST_OK);
+    return world.snapshots - before;
+}
+
+static void an_observer_writes_fewer_snapshots(void **state)
+{
+    (void)state;
+    assert_int_equal(count_snapshots(false), 2);
+    assert_int_equal(count_snapshots(true), 1);
+}
+
 #define ONE(test) cmocka_unit_test_setup_teardown(test, begin, end)
 
 int main(void)
@@ -594,6 +649,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         ONE(what_is_recorded_is_what_is_read),
         ONE(thousands_of_unchanged_consumers_take_almost_no_space),
+        ONE(an_observer_writes_fewer_snapshots),
+        ONE(a_large_deployment_does_not_store_distant_repeats_again),
         ONE(any_frame_with_a_snapshot_goes_on_to_the_same_state),
         ONE(the_writer_makes_the_same_snapshots_from_copies),
         ONE(a_frame_in_the_middle_is_read_without_those_before),
