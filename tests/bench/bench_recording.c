@@ -3,6 +3,10 @@
  * to open, and to be at any moment. Prints, asserts nothing: machines differ.
  *
  * Usage: bench_recording [HOURS] [busy] [FILE]     24 hours of calm streams, a file that is removed
+ *        bench_recording repeat SOURCE SECONDS FILE
+ *
+ * `repeat` records the events of SOURCE again as an observer, and repeats their last SECONDS until FILE has
+ * a whole period from one snapshot to the next. A live observer can need hours for that.
  */
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,14 +27,16 @@
 
 #define BEGIN_NS (INT64_C(1795564800) * NS_PER_S) /* a midnight */
 #define SEEKS 100
-#define WALK 100000      /* events: over several snapshots */
-#define WAIT_BYTES 16384 /* a few seconds, so that buffers stay as small as in life */
+#define WALK 100000             /* events: over several snapshots */
+#define WAIT_BYTES 16384        /* a few seconds, so that buffers stay as small as in life */
+#define BURST_BYTES (128 << 10) /* more than the loop collects before it hands its lines over */
 
 struct bench {
     struct model *model;
     struct recorder *recorder;
     struct event_sink sink;
     struct reference reference;
+    unsigned snapshots;
 };
 
 static int64_t clock_of(clockid_t id)
@@ -57,7 +63,9 @@ static void print_memory(const char *what)
 
 static void snapshot(void *context, struct strbuf *lines)
 {
-    snapshot_write(((struct bench *)context)->model, lines);
+    struct bench *bench = context;
+    bench->snapshots++;
+    snapshot_write(bench->model, lines);
 }
 
 static uint64_t digest(void *context)
@@ -82,29 +90,41 @@ static void put(void *context, const struct event *event)
 }
 
 /* Faster than life: let the writer come after. */
-static void wait_for_writer(struct bench *bench)
+static void wait_for_writer(struct bench *bench, int64_t most_bytes)
 {
     struct recorder_state state;
-    for (recorder_state(bench->recorder, &state); state.buffer_bytes > WAIT_BYTES;
+    for (recorder_state(bench->recorder, &state); state.buffer_bytes > most_bytes;
          recorder_state(bench->recorder, &state)) {
         (void)usleep(1000);
     }
 }
 
-static bool record(struct bench *bench, const char *path, int64_t seconds, bool is_busy)
+/* period_ns  of repeated events, or 0. No frame is longer, because the compressor would find the repeats. */
+static bool begin_recording(struct bench *bench, const char *path, int64_t period_ns)
 {
     struct recorder_options options = {
         .file = path,
         .head = {.program = "farshore", .version = "bench", .mode = "live", .context = "bench"},
-        .source = {.context = bench, .snapshot = snapshot, .summary = summary, .digest = digest}};
+        .source = {.context = bench, .snapshot = snapshot, .summary = summary, .digest = digest},
+        .limits = {.frame_ns = period_ns},
+        .may_widen = period_ns > 0};
     struct err err = {.status = ST_OK};
-    struct recorder_state state;
     bench->model = model_create(alloc_heap(), NULL);
     if (recorder_open(&options, &bench->recorder, &err) != ST_OK) {
         (void)fprintf(stderr, "%s\n", err.text);
         return false;
     }
     bench->sink = recorder_sink(bench->recorder);
+    return true;
+}
+
+static bool record(struct bench *bench, const char *path, int64_t seconds, bool is_busy)
+{
+    struct err err = {.status = ST_OK};
+    struct recorder_state state;
+    if (!begin_recording(bench, path, 0)) {
+        return false;
+    }
     reference_init(&bench->reference, (struct event_sink){bench, put}, BEGIN_NS, is_busy);
     reference_begin(&bench->reference);
     for (int64_t i = 0; i < seconds; i++) {
@@ -112,7 +132,7 @@ static bool record(struct bench *bench, const char *path, int64_t seconds, bool 
         if (i % 600 == 599) {
             recorder_incident(bench->recorder, "mark", "ten minutes");
         }
-        wait_for_writer(bench);
+        wait_for_writer(bench, WAIT_BYTES);
     }
     int64_t loop_ns = clock_of(CLOCK_THREAD_CPUTIME_ID);
     recorder_state(bench->recorder, &state);
@@ -225,9 +245,84 @@ static void verify(const char *path)
     }
 }
 
+/* ---- an observer's day, from a few seconds of it ---- */
+
+/* Record the player's event and all after it, as if they came shift_ns later. */
+static void record_rest(struct bench *bench, struct player *player, int64_t shift_ns, uint64_t *seq)
+{
+    do {
+        struct event event = *player_event(player);
+        event.seq = ++*seq;
+        event.mono_ns += shift_ns;
+        event.at_ns += shift_ns;
+        put(bench, &event);
+        wait_for_writer(bench, BURST_BYTES);
+    } while (player_next(player, NULL, NULL) == ST_OK);
+}
+
+static bool record_repeated(struct bench *bench, struct player *player, int64_t period_ns)
+{
+    int64_t from_ns = player_last(player).mono_ns - period_ns;
+    uint64_t seq = 0;
+    record_rest(bench, player, 0, &seq);
+    unsigned wanted = bench->snapshots + 2;
+    for (int64_t shift_ns = period_ns; bench->snapshots < wanted; shift_ns += period_ns) {
+        if (player_seek(player, from_ns, NULL) != ST_OK ||
+            player_next(player, NULL, NULL) != ST_OK) {
+            return false;
+        }
+        record_rest(bench, player, shift_ns, &seq);
+    }
+    return true;
+}
+
+/* The size of the time between the last two snapshots, and the slowest seek, which is to its end. */
+static bool print_last_period(const char *path)
+{
+    struct player *player = NULL;
+    struct times seek = {.count = 0};
+    if (player_open(path, &player, NULL) != ST_OK) {
+        return false;
+    }
+    const struct recording *recording = player_recording(player);
+    size_t last = recording_entry(recording, recording_frame_count(recording) - 1);
+    const struct recording_frame *end = recording_frame(recording, last);
+    const struct recording_frame *begin =
+        recording_frame(recording, recording_entry(recording, last - 1));
+    double seconds = (double)(end->first_mono_ns - begin->first_mono_ns) / 1e9;
+    printf("%.1f MiB a day, %.0f events a second, a snapshot every %.0f s\n",
+           (double)(end->offset - begin->offset) / (1 << 20) * 86400 / seconds,
+           (double)(end->first_seq - begin->first_seq) / seconds, seconds);
+    int64_t begin_ns = clock_of(CLOCK_THREAD_CPUTIME_ID);
+    take_time(&seek, begin_ns, player_seek_seq(player, end->first_seq - 1, NULL));
+    print_times("go to the event before a snapshot", &seek);
+    player_close(player);
+    return true;
+}
+
+static bool repeat(struct bench *bench, const char *source, int64_t period_ns, const char *path)
+{
+    struct player *player = NULL;
+    struct err err = {.status = ST_OK};
+    if (player_open(source, &player, &err) != ST_OK) {
+        (void)fprintf(stderr, "%s\n", err.text);
+        return false;
+    }
+    bool is_good =
+        begin_recording(bench, path, period_ns) && record_repeated(bench, player, period_ns);
+    is_good = recorder_close(bench->recorder, NULL) == ST_OK && is_good;
+    model_destroy(bench->model);
+    player_close(player);
+    return is_good && print_last_period(path);
+}
+
 int main(int count, char **arguments)
 {
     static struct bench bench;
+    if (count == 5 && strcmp(arguments[1], "repeat") == 0) {
+        int64_t period_ns = strtol(arguments[3], NULL, 10) * NS_PER_S;
+        return period_ns > 0 && repeat(&bench, arguments[2], period_ns, arguments[4]) ? 0 : 1;
+    }
     char folder[] = "/tmp/bench_recording_XXXXXX";
     char own[64];
     double hours = count > 1 ? strtod(arguments[1], NULL) : 24;

@@ -5,7 +5,8 @@ Each dimension gets two deployments of two single servers and an arbiter, which 
 ordinary day, a failover with names kept, the return and the failback. `hours` reads simulated recordings instead.
 
 CPU is farshore's own. Memory and threads are the most that a sample saw. Requests are the messages that the servers received from the
-process. The observer, the wallboard and the pages never end, so their figures are for a minute. The server is FARSHORE_NATS_SERVER.
+process. The observer, the wallboard and the pages never end, so their figures are for a minute. A recording grows in leaps, at each
+snapshot, so the simulator repeats the observer's events to find its size for a day. The server is FARSHORE_NATS_SERVER.
 """
 import argparse
 import concurrent.futures
@@ -13,6 +14,7 @@ import contextlib
 import json
 import os
 import pathlib
+import re
 import resource
 import subprocess
 import sys
@@ -39,6 +41,7 @@ PAGES = {"main": b"", "evidence": b"e", "links": b"l", "dns": b"d", "log": b"L",
 DOWN, ESCAPE = b"\x1b[B", b"\x1b"
 PAGE_S, SETTLE_S = 3, 5
 OBSERVER_S = 40  # two rounds of the slowest poll, which is that of 10,000 consumers
+KEPT_MIB = 4096  # the default of recording.size
 SUBSCRIPTIONS = 10  # of each connection
 FASTER = 15  # a growth beyond this is marked, if it is no noise
 NOISE_S = 0.1
@@ -70,8 +73,11 @@ class Site(Testbed):
 
     def received(self):
         """The count of messages from each of farshore's connections, closed ones included."""
+        def connections(name):  # a server that is busy with many logins responds late
+            return retry(f"CONNZ of {name}", lambda: self.monitor(name, "connz?state=all&limit=100000"))["connections"]
+
         return {(name, row["cid"], row["start"]): row["in_msgs"] for name in self.running
-                for row in self.monitor(name, "connz?state=all&limit=100000")["connections"] if row.get("lang") == "C"}
+                for row in connections(name) if row.get("lang") == "C"}
 
     def farshore(self, *words, env=None, title=None):
         """The finished process. The title is by default the words before the first option."""
@@ -130,6 +136,14 @@ class Site(Testbed):
     def recordings(self):
         return sorted(pathlib.Path(self.env["XDG_STATE_HOME"]).rglob("*-observe-*.frec"))
 
+    def size_recording(self, simulator):
+        command = [simulator, "repeat", self.recordings()[-1], str(OBSERVER_S), os.path.join(self.dir, "repeated.frec")]
+        report = subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout
+        mib = float(re.match(r"[\d.]+(?= MiB a day)", report)[0])
+        self.figures["MiB of the observer's recording in a day"] = mib
+        self.figures["days of recordings that fit by default"] = KEPT_MIB / mib
+        print(f"{self.label}: {report}", end="", flush=True)
+
     # ---- the deployment ----
 
     def build(self):
@@ -175,12 +189,10 @@ class Site(Testbed):
         for words in (("check",), ("orphans",), ("plan", "switchover"), ("plan", "repair")):
             self.must(*words, codes=(0, 1, 2, 3))
         self.show_pages(["wall"], {"wall": b""})
-        before, began = self.recordings()[-1].stat().st_size, time.monotonic()
+        began = time.monotonic()
         with self.each_minute("observe", observer.pid, own):
             self.show_pages([], {"page " + name: key for name, key in PAGES.items()})
             time.sleep(max(0, began + OBSERVER_S - time.monotonic()))
-        grown = self.recordings()[-1].stat().st_size - before
-        self.figures["MiB of the observer's recording in a day"] = grown * 86400 / (time.monotonic() - began) / 2**20
         self.figures["connections of the observer"] = len(own)
         print(f"{self.label}: {self.figures}", flush=True)
 
@@ -230,6 +242,7 @@ class Site(Testbed):
         with contextlib.ExitStack() as stack:
             self.connect_clients(stack)
             self.ordinary_day()
+        self.size_recording(args.simulator)
         if not args.no_incident:
             self.incident()
         self.children[0].terminate()
@@ -271,7 +284,7 @@ def main():
     parser.add_argument("farshore", type=os.path.abspath)
     parser.add_argument("dimensions", nargs="*", metavar="DIMENSION[=USUAL]", default=list(USUAL), help=f"default: {json.dumps(USUAL)}")
     parser.add_argument("--simulator", default=TESTS.parent / "build/release/tests/bench/bench_recording",
-                        help="the program that writes the recordings of `hours` (default: %(default)s)")
+                        help="the program that writes simulated recordings (default: %(default)s)")
     parser.add_argument("--no-incident", action="store_true", help="end after the ordinary day")
     args = parser.parse_args()
     chosen = [word.partition("=") for word in args.dimensions]
