@@ -82,8 +82,9 @@ class Terminal:
 
     def read_some(self, wait):
         """Take what comes within `wait` seconds; False when nothing did."""
-        ready, _, _ = select.select([self.master], [], [], wait)
-        if not ready:
+        waiting = select.poll()  # select() takes no descriptor above 1,023
+        waiting.register(self.master, select.POLLIN)
+        if not waiting.poll(1000 * wait):
             return False
         try:
             chunk = os.read(self.master, 65536)
