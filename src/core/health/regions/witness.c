@@ -28,6 +28,7 @@
 #define RECONNECT_NS (700 * NS_PER_MS)
 #define PROBE_FRESH_NS (5 * NS_PER_S)
 #define REPORT_FRESH_NS (15 * NS_PER_S) /* the observer's heartbeat is read every 10 s */
+#define FIRST_REPLIES_NS (200 * NS_PER_MS)
 #define REPLICAS_USUAL 3
 #define OBSERVER_SOURCE (WITNESS_THIRD + 31)
 
@@ -139,10 +140,30 @@ static struct awaited find_awaited(const struct model *model, uint32_t region)
     return out;
 }
 
+/*
+ * A server is known only by its reply, and a region's replies to the first request come one by one. More may
+ * follow, unless every member of the meta group is known.
+ */
+static bool may_have_more_replies(const struct model *model, uint32_t region, uint32_t named)
+{
+    bool knows_all = model->meta.size > 0 && model->meta.size <= model->server_order_count;
+    if (named >= REPLICAS_USUAL || knows_all || !model_has_system_account(model) ||
+        model->regions[region].verdict != VERDICT_UNKNOWN) {
+        return false;
+    }
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->region == region && witness_is_within(model, row->id_mono_ns, FIRST_REPLIES_NS)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool witness_awaits_servers(const struct model *model, uint32_t region)
 {
     const struct awaited awaited = find_awaited(model, region);
-    return awaited.unvouched > 0 ||
+    return awaited.unvouched > 0 || may_have_more_replies(model, region, awaited.named) ||
            (awaited.is_early && count_unnamed(model, region, awaited.named) > 0);
 }
 

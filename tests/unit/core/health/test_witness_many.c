@@ -339,6 +339,32 @@ static void a_lone_server_is_not_the_whole_region_of_a_replicated_stream(void **
     expect_no_ok_until_one_server_of_three();
 }
 
+static void the_first_reply_does_not_stand_for_its_region(void **state)
+{
+    (void)state;
+    world_begin(&world, 6);
+    for (unsigned server = 0; server < 3; server++) {
+        assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_UNKNOWN);
+        world_answer(&world, server, "rg1");
+        world_meta(&world, server);
+        world_pass(&world, 10 * WORLD_MS);
+    }
+    assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_OK);
+    assert_string_equal(world_region(&world, "rg1").reason, "3/3 servers respond");
+    world_end(&world);
+}
+
+static void a_region_of_one_server_is_ok_once_no_other_has_replied(void **state)
+{
+    (void)state;
+    world_begin(&world, 7);
+    world_answer(&world, 6, "rg3");
+    world_pass(&world, 300 * WORLD_MS);
+    world_tick(&world);
+    assert_int_equal(world_region(&world, "rg3").verdict, VERDICT_OK);
+    world_end(&world);
+}
+
 static void a_reconnect_does_not_make_dead_servers_look_healthy(void **state)
 {
     (void)state;
@@ -365,6 +391,8 @@ int main(void)
         cmocka_unit_test(a_lonely_leader_proves_no_quorum),
         cmocka_unit_test(a_region_is_not_ok_while_nothing_vouches_for_its_named_servers),
         cmocka_unit_test(a_lone_server_is_not_the_whole_region_of_a_replicated_stream),
+        cmocka_unit_test(the_first_reply_does_not_stand_for_its_region),
+        cmocka_unit_test(a_region_of_one_server_is_ok_once_no_other_has_replied),
         cmocka_unit_test(a_reconnect_does_not_make_dead_servers_look_healthy),
         cmocka_unit_test(a_new_process_counts_the_servers_that_the_observer_has_lost),
         cmocka_unit_test(a_new_process_counts_the_servers_that_the_meta_leader_has_lost),
