@@ -141,8 +141,8 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
     while (status != ST_OK && out->subjects != NULL && out->subject_count > 0) {
         free(out->subjects[--out->subject_count].subject);
     }
-    uint64_t unfetched = plan_import_unfetched(plan_step_value(step, PLAN_IMPORTS));
-    if (unfetched > 0) {
+    uint64_t unfetched = json_u64(json_span_text(plan_step_value(step, "most_watched")), "");
+    if (unfetched > 0 && plan_import_unfetched(plan_step_value(step, PLAN_IMPORTS)) > 0) {
         out->is_unfetched = true;
         out->messages = out->missing = unfetched > out->messages ? unfetched : out->messages;
         out->there = out->old = out->expired = out->finished = out->conflicting = out->in_doubt = 0;

@@ -68,6 +68,7 @@ struct tail {
     bool has_folders;
     const char *sources; /* the servers and files of the folders, for people; NULL if none */
     struct plan_finished finished; /* the most of any folder */
+    uint64_t most_watched;         /* unreplicated messages in a watcher's folder, at most */
 };
 
 static void add_note(struct plan *plan, const struct plan_import *folder, const char *why)
@@ -140,6 +141,18 @@ static void add_finished(struct plan_finished *all, const struct plan_import *fo
     all->consumers = wide_later(all->consumers, folder->finished.consumers);
 }
 
+/*
+ * A folder that was set aside during the failover counts all messages of its stream. The run reads those after
+ * the replicated ones, and the earlier ones only for a queue's jobs that were given up.
+ */
+static uint64_t count_unreplicated(const struct tail_record *record,
+                                   const struct plan_import *folder)
+{
+    uint64_t after_seq = record->given_up_until > 0 ? 0 : record->after_seq;
+    uint64_t later = folder->last_seq > after_seq ? folder->last_seq - after_seq : 0;
+    return folder->messages < later ? folder->messages : later;
+}
+
 /* List the stream's folders as a JSON array, and add what they cover to the record. */
 static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *stream,
                                 struct tail *tail, uint64_t *count)
@@ -187,6 +200,8 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         last_source = source;
         tail->has_folders = true;
         add_finished(&tail->finished, folder);
+        uint64_t watched = folder->server != NULL ? count_unreplicated(record, folder) : 0;
+        tail->most_watched = watched > tail->most_watched ? watched : tail->most_watched;
         tail_record_add_import(record, folder->last_seq, &folder->gaps);
     }
     json_close(&out, ']');
@@ -268,6 +283,9 @@ static void add_import(struct plan_ctx *ctx, struct plan_stream *stream, struct 
                      : JOIN(plan, "report the unreplicated messages of ", stream->origin,
                             ", which no tail mirror or imported file has"));
     step_add_json(plan, step, PLAN_IMPORTS, folders);
+    if (tail->most_watched > 0) {
+        step_add_number(plan, step, "most_watched", tail->most_watched);
+    }
     step_add_flag(plan, step, PLAN_CONTINUED, tail->mirror != NULL);
     /* The folders of a queue show its finished jobs, which are always left out. */
     if (stream->retention == NULL || text_equal(stream->retention, "limits")) {

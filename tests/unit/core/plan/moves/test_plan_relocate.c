@@ -600,6 +600,20 @@ static bool awaits_more_than(struct plan_import first, struct plan_import second
     return plan->streams[0].recovery.awaits_import;
 }
 
+/* A watcher that sets a folder aside before the failover has ended does not know what was replicated. */
+static void the_bound_of_a_watchers_folder_leaves_out_replicated_messages(void **state)
+{
+    struct plan_import whole = WATCHED("n1", .id = 1, .messages = 10);
+    (void)state;
+    whole.after_seq = 0;
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("true"));
+    (void)awaits_more_than(whole, WATCHED("n2", .id = 2, .messages = 2));
+    assert_string_equal(plan_step_value(plan->steps, "most_watched"), "3");
+    whole.messages = 1;
+    (void)awaits_more_than(whole, WATCHED("n2", .id = 2, .messages = 2));
+    assert_string_equal(plan_step_value(plan->steps, "most_watched"), "2");
+}
+
 static void a_replica_counts_once_whether_a_watcher_or_a_file_has_it(void **state)
 {
     (void)state;
@@ -1378,6 +1392,7 @@ int main(void)
         TEST(a_reconcile_after_the_failback_finds_unread_folders_and_refused_messages),
         TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
         TEST(an_empty_file_is_named_and_proves_nothing),
+        TEST(the_bound_of_a_watchers_folder_leaves_out_replicated_messages),
         TEST(a_replica_counts_once_whether_a_watcher_or_a_file_has_it),
         TEST(a_bucket_s_folder_with_a_write_after_the_failover_means_two_writers),
         TEST(the_watchers_folders_are_not_imported_a_second_time),
