@@ -5,7 +5,7 @@ killed        A run from a working region is killed at each kind of step, and a 
 way_home      After a drain, NEXT offers the failback, which needs no reconcile and deletes the watchers' folders.
 planned_again With two dead servers, a run is killed at six steps, and a new machine makes a new plan each time.
 returning     Two dead servers return between a promotion and the delete.
-dying*        The sick region dies after a promotion or a delete, and a failover finishes.
+dying*        The sick region dies after a promotion or a delete, and a failover finishes. No finished job runs again.
 clients_*     Applications in nats.go, nats.py and nats.js, connected to either region, are never restarted.
 
 Usage: evacuate.py FARSHORE STOP_AT
@@ -20,7 +20,7 @@ import time
 import clients
 import parts
 from checks import ApiError, check, retry
-from deployment import ORIGINS
+from deployment import ACCOUNT, ORIGINS
 from gate import local_subjects, start_after_gates
 from guards import AFTER_KILLED_RUN, AFTER_LOSS, AFTER_RESTART
 from on_call import DONE, KILLED, STOPPED, STREAMS, Hold, Incident
@@ -187,6 +187,44 @@ def dying_erased(*programs):
     die_at(programs, "mirror.JOBS", "intent")
 
 
+def work(site, most):
+    """Acknowledges so many of the waiting jobs, and returns their numbers."""
+    numbers = []
+    with site.client(ACCOUNT, "west") as client:
+        while len(numbers) < most and site.ask("CONSUMER.INFO.JOBS.runner")["num_pending"]:
+            client.send(f"PUB $JS.API.CONSUMER.MSG.NEXT.JOBS.runner {client.inbox}.pull 1\r\n1\r\n")
+            words = next(line.split() for line in client.file if line.startswith((b"MSG jobs.", b"HMSG jobs.")))
+            numbers.append(int(client.file.read(int(words[-1])).split()[-1]))
+            client.send(f"PUB {words[3].decode()} 4\r\n+ACK\r\n")
+        retry("the acknowledgements", lambda: site.ask("CONSUMER.INFO.JOBS.runner")["num_ack_pending"] == 0)
+    return numbers
+
+
+def dying_jobs(*programs):
+    """Jobs arrive and are finished after the plan, so the evacuation's record does not have them."""
+    with Sick(*programs, origins={"JOBS": STREAMS["JOBS"]}) as site:
+        site.publish("jobs.mail", range(1, 5))
+        check("a worker finishes a job", work(site, 1) == [1])
+        site.wait_until_saved()
+        machine = site.machine()
+        command = machine.begin("evacuate", waive=WAIVE, more=IN_ORDER, stop=site.killed_at("shed-leaders.JOBS"))
+        check("the run is killed before its fence", command.code == KILLED, command.text)
+        site.expire_lock()
+        site.publish("jobs.mail", range(5, 13))
+        stop = ("promote.JOBS", "outcome")
+        after_kill(site, machine, machine.resume(machine.last_run(), *IN_ORDER, stop=site.killed_at(*stop)), stop)
+        check("the drained origin still has a worker", work(site, 5) == [2, 3, 4, 5, 6])
+        site.wait_until_saved()
+        site.kill("east")
+        site.expect_next("plan failover")
+        command = site.machine().begin("failover", waive=[*WAIVE, "G4", "G71"], retry_on=AFTER_LOSS + AFTER_KILLED_RUN)
+        check("a failover finishes it", command.code == DONE, command.text)
+        rest = work(site, 100)
+        site.recover()
+        again = work(site, 100)
+        check("the open jobs run, and no other", (rest, again) == (list(range(7, 13)), []), {"at once": rest, "reconciled": again})
+
+
 def survive(programs, loses_two):
     libraries = clients.find_libraries()
     with Sick(*programs, origins={name: ORIGINS[name] for name in ("ORDERS", "KV_PREFS", "OBJ_FILES")}) as site:
@@ -214,7 +252,7 @@ def clients_two_dead(*programs):
 
 
 if __name__ == "__main__":
-    chosen = parts.select([killed, way_home, planned_again, returning, dying, dying_erased, clients_drained, clients_two_dead])
+    chosen = parts.select([killed, way_home, planned_again, returning, dying, dying_erased, dying_jobs, clients_drained, clients_two_dead])
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")
         sys.exit(77)

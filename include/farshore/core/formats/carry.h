@@ -17,8 +17,12 @@
 /* Values of a step. */
 #define CARRY_REPLICATED "replicated_seq" /* the mirror's last sequence at the failover */
 #define CARRY_GAP_END "gap_end"           /* FILL: carry the ids, after this sequence */
+#define CARRY_DRAINED "drained_origin" /* PROMOTE: note where the drain of this origin has ended */
 
-/* Metadata key of a copy that has stopped mirroring and has no subjects yet: its last mirrored sequence. */
+/*
+ * Metadata key of a copy that has stopped mirroring and has no subjects yet, and of the mirror that an evacuation
+ * has drained and promoted: its last mirrored sequence.
+ */
 #define CARRY_MIRRORED_KEY "farshore.mirrored_seq"
 
 /* Header of a message that was moved to its stream's end: its old and its new sequence, as in "5 108". */

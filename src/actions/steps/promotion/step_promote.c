@@ -25,6 +25,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/account_routes.h"
+#include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/lifted_limits.h"
@@ -501,17 +502,35 @@ struct json_span step_correct(const struct step_ctx *ctx, struct json_span plann
     return step_has_planned(ctx, PLAN_CORRECTS) ? mirror_correct(planned, config, room) : config;
 }
 
+/* The promoted stream no longer shows where its origin ended, which a plan that takes over must know. */
+static struct json_span note_drain(const struct step_ctx *ctx, struct json_span config,
+                                   struct strbuf *room)
+{
+    char origin[STREAM_NAME_BYTES], seq[NUMBER_TEXT_BYTES];
+    if (!step_planned_text(ctx, CARRY_DRAINED, origin, sizeof(origin))) {
+        return config;
+    }
+    struct json_span drained = json_span_text(step_value_of(ctx, origin, STEP_DRAINED));
+    number_print_u64(seq, json_u64(drained, PLAN_SUCCESSOR_SEQ));
+    return edit_with_note(config.text, config.length, NULL, CARRY_MIRRORED_KEY, seq, room, NULL) ==
+                   ST_OK
+               ? json_span_buf(room)
+               : config;
+}
+
 static enum fs_status send_corrected(struct step_ctx *ctx, struct json_span config,
                                      struct api_reply *reply, struct err *err)
 {
-    struct strbuf room, closed;
+    struct strbuf room, noted, closed;
     strbuf_init(&room, alloc_heap());
+    strbuf_init(&noted, alloc_heap());
     strbuf_init(&closed, alloc_heap());
     struct json_span corrected = step_correct(ctx, step_body(ctx), config, &room);
-    corrected = step_close_mirror(ctx, corrected, &closed);
+    corrected = step_close_mirror(ctx, note_drain(ctx, corrected, &noted), &closed);
     enum fs_status status = room.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
                                             : send_with_space(ctx, corrected, config, reply, err);
     strbuf_destroy(&closed);
+    strbuf_destroy(&noted);
     strbuf_destroy(&room);
     return status;
 }

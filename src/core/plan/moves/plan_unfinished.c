@@ -14,6 +14,7 @@
 
 #include "core/plan/logins/plan_accounts.h"
 #include "core/plan/plan_select.h"
+#include "core/plan/promotion/plan_evacuate.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/counters.h"
 #include "farshore/core/views/view_account.h"
@@ -381,6 +382,7 @@ static void add_stream(struct plan_ctx *ctx, const struct plan_move *move)
         takeover_recall(stream);
     } else if (is_of_failover(move)) {
         plan_recall_naming(stream);
+        plan_recall_drain(ctx, stream);
         stream->naming.emptied = is_emptied ? EMPTY_BY_RECORD : EMPTY_NOT_CHOSEN;
     } else {
         plan_continue_move(ctx, stream);

@@ -15,6 +15,8 @@
 #include "core/health/origin_quorum.h"
 #include "core/plan/mirrors/plan_leader.h"
 #include "core/util/store.h"
+#include "farshore/base/number.h"
+#include "farshore/core/formats/carry.h"
 #include "farshore/core/views/view_watchers.h"
 
 static bool evacuates(const struct plan_ctx *ctx)
@@ -53,6 +55,68 @@ void plan_take_drain(struct plan_ctx *ctx, struct plan_stream *stream)
     /* A drain does not bring what the mirror has skipped. */
     if (stream->naming.is_drained && stream->holes <= 0) {
         stream->loss = (struct loss_view){.is_known = true, .sample_age_ns = -1};
+    }
+}
+
+/* 0 if the recorded floor must stay. A queue's floor passes the jobs that have run out of deliveries. */
+static uint64_t sampled_floor(const struct plan_stream *stream, const struct consumer_set *set,
+                              struct json_span recorded)
+{
+    if (!text_equal(stream->retention, "limits") && json_u64(recorded, "config.max_deliver") > 0) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < set->count; i++) {
+        if (set->rows[i].has_position && json_is_text(recorded, "name", set->rows[i].name)) {
+            return set->rows[i].done_seq;
+        }
+    }
+    return 0;
+}
+
+/* The record's consumers. They have worked on since, as long as the origin existed and its region lived. */
+static const char *advance_consumers(struct plan_ctx *ctx, const struct plan_stream *stream,
+                                     uint64_t drained_seq)
+{
+    struct plan *plan = ctx->plan;
+    struct plan_array consumers = plan_array(plan);
+    struct consumer_set set;
+    plan_fit_consumers(ctx->model, stream, plan->alloc, &set);
+    for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
+         json_list_object(&rows);) {
+        const char *row = plan_keep_json(plan, rows.item);
+        uint64_t floor = sampled_floor(stream, &set, rows.item);
+        floor = floor < drained_seq ? floor : drained_seq;
+        if (floor > json_u64(rows.item, "ack_seq")) {
+            row = EDITED(plan, row, {"ack_seq", plan_print(plan, floor)}, {PLAN_START, NULL});
+        }
+        plan_array_add(&consumers, JSON_RAW(NULL, row));
+    }
+    plan->has_failed = plan->has_failed || set.has_failed;
+    consumer_set_end(&set);
+    return plan_array_end(&consumers);
+}
+
+void plan_recall_drain(struct plan_ctx *ctx, struct plan_stream *stream)
+{
+    struct plan *plan = ctx->plan;
+    char text[NUMBER_TEXT_BYTES];
+    uint64_t drained_seq = 0;
+    struct json_span metadata = stream_config_of_text(stream->earlier.mirror.config).metadata;
+    if (!stream->naming.is_drained ||
+        !json_get_text(json_member(metadata, CARRY_MIRRORED_KEY), "", text, sizeof(text)) ||
+        !number_parse_u64(text, strlen(text), &drained_seq)) {
+        return;
+    }
+    if (drained_seq > plan_recorded(stream, "settled_seq")) {
+        stream->record =
+            EDITED(plan, stream->record, {"settled_seq", plan_print(plan, drained_seq)},
+                   {"lost_at_least", "0"});
+    }
+    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
+    if (stream->earlier.stream.presence == MOVE_FENCED && origin != NULL &&
+        origin->region == ctx->from) {
+        stream->record = EDITED(plan, stream->record,
+                                {"consumers", advance_consumers(ctx, stream, drained_seq)});
     }
 }
 

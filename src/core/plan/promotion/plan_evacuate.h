@@ -12,6 +12,9 @@ bool plan_leaves_living(const struct plan *plan, const struct model *model, uint
 /* Set naming.is_drained and the loss that follows from it. */
 void plan_take_drain(struct plan_ctx *ctx, struct plan_stream *stream);
 
+/* For a stream that is planned from an evacuation's record: bring that up to the end of its drain. */
+void plan_recall_drain(struct plan_ctx *ctx, struct plan_stream *stream);
+
 /* Do the silent replicas of an origin that is yet to be promoted form a quorum? */
 bool plan_may_be_cut_off(const struct model *model, const struct plan_stream *stream);
 bool plan_has_cut_off(const struct plan *plan, const struct model *model);

@@ -23,6 +23,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/canary.h"
+#include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/mirror_faults.h"
@@ -182,6 +183,9 @@ static void add_in_place(struct plan_ctx *ctx, const struct plan_stream *stream,
                                      ": give it the subjects of ", stream->origin);
     step_sends(plan, step, JS_STREAM_UPDATE, stream->mirror, config);
     step->expect = stream->mirror;
+    if (ctx->raws == NULL && plan_reclaims(stream) && stream->naming.is_drained) {
+        step_add_text(plan, step, CARRY_DRAINED, stream->origin);
+    }
     if (closes_mirror(ctx, stream, config)) {
         step->title = JOIN(plan, step->title, ", and close it to new consumers");
         step_add_bool(plan, step, CLOSED_BY_STEP, true);

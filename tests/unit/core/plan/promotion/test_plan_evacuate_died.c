@@ -9,6 +9,7 @@
 
 #include "core/model/model_impl.h"
 #include "farshore/base/strbuf.h"
+#include "farshore/core/formats/tail_record.h"
 #include "support/core/plan_world.h"
 
 #define SILENT ((struct move_side){MOVE_SILENT, NULL, NULL})
@@ -39,6 +40,7 @@ static int begin(void **state)
     make(VERB_EVACUATE, &plan_world_told);
     strbuf_init(&record, alloc_heap());
     strbuf_put(&record, plan->streams[0].record);
+    plan_world_consumer("tasks", 1200, 1200, "{\"durable_name\":\"tasks\"}");
     plan_world_kill(false);
     for (unsigned i = 3; i < 6; i++) {
         world_post(&world, &(struct event){.type = EVT_STREAMS,
@@ -82,6 +84,48 @@ static void a_promoted_stream_gets_its_name(void **state)
     assert_non_null(plan_step_value(plan_world_step(plan, "erase.AGENTESE"), "may_be_recreated"));
 }
 
+static uint64_t planned_floor(const char *consumer)
+{
+    for (const struct plan_step *step = plan->steps; step < plan->steps + plan->step_count;
+         step++) {
+        if (step->kind == DO_ADOPT && step->consumer != NULL &&
+            strcmp(step->consumer, consumer) == 0) {
+            return json_u64(json_span_text(plan_step_value(step, "ack_seq")), "");
+        }
+    }
+    return UINT64_MAX;
+}
+
+static struct tail_record planned_tail(void)
+{
+    struct tail_record tail;
+    const struct plan_step *step = plan_world_step(plan, "mirror.AGENTESE_MIRROR");
+    assert_true(tail_record_parse(json_span_text(plan_step_value(step, PLAN_TAIL_RECORD)), &tail));
+    return tail;
+}
+
+#define DRAINED_TO(seq)                                                                            \
+    IN_STANDBY("{\"subjects\":[\"agentese.>\"],\"metadata\":{\"farshore.mirrored_seq\":\"" #seq    \
+               "\"}}")
+
+/* The evacuation's plan had the mirror at 1040, and the consumer tasks at 700. */
+static void what_was_drained_or_acknowledged_since_the_plan_does_not_come_again(void **state)
+{
+    (void)state;
+    assert_null(fail_over(SILENT, DRAINED_TO(1300))->lack);
+    assert_int_equal(planned_tail().after_seq, 1300);
+    assert_int_equal(planned_tail().lost_at_least, 0);
+    assert_int_equal(planned_floor("tasks"), 1200);
+
+    /* Later sequences than the drain's name other messages in the promoted stream. */
+    assert_null(fail_over(SILENT, DRAINED_TO(1100))->lack);
+    assert_int_equal(planned_floor("tasks"), 1100);
+
+    assert_null(fail_over(SILENT, WRITER)->lack);
+    assert_int_equal(planned_tail().after_seq, 1040);
+    assert_int_equal(planned_floor("tasks"), 700);
+}
+
 static void a_filled_mirror_is_promoted_after_a_new_fence(void **state)
 {
     (void)state;
@@ -118,6 +162,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(a_promoted_stream_gets_its_name),
+        TEST(what_was_drained_or_acknowledged_since_the_plan_does_not_come_again),
         TEST(a_filled_mirror_is_promoted_after_a_new_fence),
         TEST(a_renamed_stream_gets_its_mirror),
         TEST(a_silent_stream_of_the_standby_is_not_the_origin),
