@@ -112,16 +112,43 @@ static enum tri needs_pause(const struct kube_step *step, struct json_span objec
     return fits ? TRI_YES : TRI_UNKNOWN;
 }
 
-/* A second hold must not save the limits that the first one has set. */
-static void keep_earlier_limits(struct json_span earlier, struct kube_goal *goal)
+/*
+ * True if someone has changed this member of the spec since farshore's request. The API server then names
+ * another manager for it. A copy of the object, as from a backup, may not name farshore at all.
+ */
+static bool is_changed_since(struct json_span object, const char *key)
+{
+    char field[PHASE_BYTES];
+    bool has_own = false, is_own = false, is_managed = false;
+    (void)snprintf(field, sizeof(field), "fieldsV1.f:spec.f:%s", key);
+    for (struct json_list list = json_list(object, "metadata.managedFields");
+         json_list_object(&list);) {
+        bool is_farshore = json_is_text(list.item, "manager", "farshore");
+        has_own = has_own || is_farshore;
+        is_own = is_own || (is_farshore && json_has(list.item, field));
+        is_managed = is_managed || json_has(list.item, field);
+    }
+    return has_own && is_managed && !is_own;
+}
+
+/*
+ * Add the limits that a hold has saved to the goal's policy: for its end, or because a second hold must not save
+ * what the first one has set. A limit that was changed meanwhile stays. With a new minimum all do, because the
+ * others may not fit it.
+ */
+static void take_saved_limits(struct json_span object, struct json_span saved,
+                              struct kube_goal *goal)
 {
     static const char *const keys[] = {"minReplicas", "maxReplicas", "minReplicaCount",
                                        "maxReplicaCount", "idleReplicaCount"};
+    bool has_new_minimum =
+        is_changed_since(object, "minReplicas") || is_changed_since(object, "minReplicaCount");
     struct strbuf merged;
     strbuf_init(&merged, alloc_heap());
     struct json_out out = json_out_object(&merged);
     for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
-        struct json_span value = json_member(earlier, keys[i]);
+        bool stays = has_new_minimum || is_changed_since(object, keys[i]);
+        struct json_span value = stays ? json_span(NULL, 0) : json_member(saved, keys[i]);
         value = value.length > 0 ? value : json_member(json_span_text(goal->policy), keys[i]);
         if (value.length > 0) {
             json_raw_span(&out, keys[i], value);
@@ -155,7 +182,7 @@ static void read_pause(const struct kube_step *step, struct json_span object,
     bool lifts = step->lifts_pause && kube_has_keda_pause(annotations);
     goal->may_repeat = has_owner(object, "ApplicationSet");
     if (step->kind == DO_KUBE_HOLD && read_saved(object, earlier)) {
-        keep_earlier_limits(json_span_text(earlier), goal);
+        take_saved_limits(object, json_span_text(earlier), goal);
     }
     if (is_needed == TRI_UNKNOWN) {
         conclude(goal, KUBE_GOAL_FAILED, "its settings are too long to be saved; pause it by hand");
@@ -175,6 +202,7 @@ static void read_pause(const struct kube_step *step, struct json_span object,
 static void read_unfreeze(const struct kube_step *step, struct json_span object,
                           struct kube_goal *goal)
 {
+    char limits[KUBE_POLICY_BYTES];
     bool is_scaler = kube_step_is_of(step, KUBE_HPA) || kube_step_is_of(step, KUBE_SCALED_OBJECT);
     bool is_running = !is_scaler && needs_pause(step, object, goal) != TRI_NO;
     bool has_policy = json_type(object, "spec.syncPolicy.automated") == JSON_OBJECT;
@@ -186,6 +214,9 @@ static void read_unfreeze(const struct kube_step *step, struct json_span object,
                json_is_text(object, "status.sync.status", "OutOfSync")) {
         conclude(goal, KUBE_GOAL_REACHED,
                  "the Application STAYS PAUSED: it is OutOfSync now, so a sync may undo the scale");
+    } else if (is_scaler && read_saved(object, limits)) {
+        take_saved_limits(object, json_span_text(limits), goal);
+        conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the object is marked as paused");
     } else if (is_running || has_policy || /* what was set since is not overwritten */
                read_saved(object, goal->policy)) {
         conclude(goal, KUBE_GOAL_NEEDS_REQUEST, "the object is marked as paused");

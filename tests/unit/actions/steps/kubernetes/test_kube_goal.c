@@ -344,6 +344,38 @@ static void a_second_hold_keeps_the_limits_that_the_first_saved(void **state)
     run_step(DO_KUBE_UNFREEZE, "{'minReplicas':1,'maxReplicas':9}");
 }
 
+/* The API server gives a field to the manager that has changed it last. */
+#define MANAGES(manager, fields) "{'manager':'" manager "','fieldsV1':{'f:spec':{" fields "}}}"
+#define EDITS(spec, ...) "{'spec':{" spec "},'metadata':{'managedFields':[" __VA_ARGS__ "]}}"
+
+static void hold_and_edit(const char *edit)
+{
+    planned = 3;
+    store(KUBE_HPA, "{'minReplicas':1,'maxReplicas':2}");
+    run_step(DO_KUBE_HOLD, "{'minReplicas':3,'maxReplicas':3}");
+    change_stored(json(edit));
+}
+
+static void a_limit_that_was_changed_during_the_hold_stays(void **state)
+{
+    (void)state;
+    hold_and_edit(EDITS("'maxReplicas':20", MANAGES("farshore", "'f:minReplicas':{}") "," MANAGES(
+                                                "kubectl", "'f:maxReplicas':{}")));
+    run_step(DO_KUBE_UNFREEZE, "{'minReplicas':1,'maxReplicas':20}");
+
+    /* The old maximum could be below the new minimum. */
+    hold_and_edit(EDITS("'minReplicas':2", MANAGES("farshore", "'f:maxReplicas':{}") "," MANAGES(
+                                               "kubectl", "'f:minReplicas':{}")));
+    planned = 5;
+    run_step(DO_KUBE_HOLD, "{'minReplicas':5,'maxReplicas':5}");
+    change_stored(json(EDITS("", MANAGES("farshore", "'f:minReplicas':{},'f:maxReplicas':{}"))));
+    run_step(DO_KUBE_UNFREEZE, "{'minReplicas':2,'maxReplicas':3}");
+
+    /* A restore from a backup makes its tool the manager of everything. */
+    hold_and_edit(EDITS("", MANAGES("velero", "'f:minReplicas':{},'f:maxReplicas':{}")));
+    run_step(DO_KUBE_UNFREEZE, "{'minReplicas':1,'maxReplicas':2}");
+}
+
 static void what_someone_else_paused_or_resumed_is_left_as_it_is(void **state)
 {
     (void)state;
@@ -568,6 +600,7 @@ int main(void)
         TEST(a_secret_that_never_refreshes_only_has_to_be_ready),
         TEST(a_workload_is_ready_by_the_status_of_its_present_spec),
         TEST(a_resume_gives_each_kind_its_spec_back),
+        TEST(a_limit_that_was_changed_during_the_hold_stays),
         TEST(a_second_hold_keeps_the_limits_that_the_first_saved),
         TEST(kedas_pause_outlasts_the_hold_and_is_restored_after_the_delay),
         TEST(a_restore_keeps_a_newer_pause_and_sets_no_other_annotation),
