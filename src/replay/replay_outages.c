@@ -4,6 +4,7 @@
  * Why:   one outage changes a verdict several times, and is still one incident.
  * Rules: those of an export: an incident begins with a verdict other than OK and UNKNOWN or with a harm, and ends when all
  *        has been well for INCIDENT_CALM_NS, or for INCIDENT_APART_NS before the next one.
+ *        A region that has been DEGRADED for INCIDENT_LASTING_NS counts as healthy.
  *        One that is only a run's intended effects is not counted.
  * See:   docs/reference/formats.md "Incidents"; src/report/incident/review.c
  */
@@ -20,8 +21,14 @@
 
 #define REGIONS 17 /* the last for the harms */
 
+struct unhealthy {
+    char name[REPLAY_REGION_BYTES];
+    bool is_degraded;
+    int64_t since_ns; /* monotonic; of is_degraded */
+};
+
 struct grouping {
-    char unhealthy[REGIONS][REPLAY_REGION_BYTES];
+    struct unhealthy unhealthy[REGIONS];
     size_t unhealthy_count;
     int64_t now_ns, calm_ns; /* monotonic; calm: since when all regions are OK again */
     size_t incidents;        /* without those that are only intended */
@@ -30,37 +37,58 @@ struct grouping {
     bool has_begun;
 };
 
+static int64_t lasting_from_ns(const struct unhealthy *region)
+{
+    return region->is_degraded ? wide_add(region->since_ns, INCIDENT_LASTING_NS) : INT64_MAX;
+}
+
 static bool is_open(const struct grouping *grouping, int64_t calm_ns)
 {
-    int64_t calm_for_ns = 0;
+    int64_t calm_since_ns = grouping->calm_ns, calm_for_ns = 0;
 
-    return grouping->unhealthy_count > 0 ||
-           (grouping->has_begun && !ckd_sub(&calm_for_ns, grouping->now_ns, grouping->calm_ns) &&
+    for (size_t i = 0; i < grouping->unhealthy_count; i++) {
+        calm_since_ns = wide_later(calm_since_ns, lasting_from_ns(&grouping->unhealthy[i]));
+    }
+    return calm_since_ns == INT64_MAX ||
+           (grouping->has_begun && !ckd_sub(&calm_for_ns, grouping->now_ns, calm_since_ns) &&
             calm_for_ns <= calm_ns);
 }
 
-static void take_verdict(struct grouping *grouping, const char *region, enum verdict verdict,
+static void begin_trouble(struct grouping *grouping, bool is_intended)
+{
+    grouping->is_counted = grouping->is_counted && is_open(grouping, INCIDENT_APART_NS);
+    grouping->incidents += grouping->is_counted || is_intended ? 0 : 1;
+    grouping->is_counted = grouping->is_counted || !is_intended;
+    grouping->is_current =
+        !is_intended || (grouping->is_current && is_open(grouping, INCIDENT_CALM_NS));
+    grouping->has_begun = true;
+}
+
+static void take_verdict(struct grouping *grouping, const char *name, enum verdict verdict,
                          bool is_intended)
 {
-    size_t count = grouping->unhealthy_count;
-    size_t i = 0;
+    struct unhealthy *region = grouping->unhealthy, *end = region + grouping->unhealthy_count;
+    bool is_degraded = verdict == VERDICT_DEGRADED;
 
-    while (i < count && strcmp(grouping->unhealthy[i], region) != 0) {
-        i++;
+    while (region < end && strcmp(region->name, name) != 0) {
+        region++;
     }
-    if (verdict == VERDICT_OK && i < count) {
-        memmove(grouping->unhealthy[i], grouping->unhealthy[count - 1], REPLAY_REGION_BYTES);
+    if (verdict == VERDICT_OK && region < end) {
+        *region = end[-1];
         grouping->unhealthy_count--;
         grouping->calm_ns = grouping->now_ns;
-    } else if (verdict != VERDICT_OK && verdict != VERDICT_UNKNOWN && i == count && i < REGIONS) {
-        grouping->is_counted = grouping->is_counted && is_open(grouping, INCIDENT_APART_NS);
-        grouping->incidents += grouping->is_counted || is_intended ? 0 : 1;
-        grouping->is_counted = grouping->is_counted || !is_intended;
-        grouping->is_current =
-            !is_intended || (grouping->is_current && is_open(grouping, INCIDENT_CALM_NS));
-        grouping->has_begun = true;
-        text_copy(grouping->unhealthy[grouping->unhealthy_count++], REPLAY_REGION_BYTES, region);
     }
+    if (verdict == VERDICT_OK || verdict == VERDICT_UNKNOWN ||
+        region == grouping->unhealthy + REGIONS ||
+        (region < end && region->is_degraded == is_degraded)) {
+        return;
+    }
+    if (region == end || lasting_from_ns(region) < grouping->now_ns) {
+        begin_trouble(grouping, is_intended);
+    }
+    grouping->unhealthy_count += region == end ? 1 : 0;
+    *region = (struct unhealthy){.is_degraded = is_degraded, .since_ns = grouping->now_ns};
+    text_copy(region->name, sizeof(region->name), name);
 }
 
 /* Harms count as a region without a name, which is unhealthy while applications fail. */

@@ -11,6 +11,7 @@
 #include "export_markdown.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/incident.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/wide.h"
 
@@ -39,6 +40,15 @@ static void copy_name(char out[LISTED_NAME_BYTES], const char *name)
     text_copy(out, LISTED_NAME_BYTES, name != NULL ? name : "");
 }
 
+/* Later troubles join neither a warning, nor a region that stays DEGRADED. */
+static bool may_overlap_others(const struct review_incident *incident,
+                               const struct listed_incident *row)
+{
+    bool stays_degraded = incident->regions[incident->main].worst == VERDICT_DEGRADED &&
+                          row->end_ns - row->start_ns > INCIDENT_LASTING_NS;
+    return incident->lead != NULL ? !incident->lead->is_failing : stays_degraded;
+}
+
 static void take_review(const struct export_source *source, const struct review *review,
                         struct strbuf *out)
 {
@@ -61,8 +71,7 @@ static void take_review(const struct export_source *source, const struct review 
         row->recording_start_ns = review->begin.at_ns;
         row->recording_end_ns = review->end.at_ns;
         row->move = incident->failover != NULL ? review_move_name(incident) : NULL;
-        row->is_warning =
-            row->move == NULL && incident->lead != NULL && !incident->lead->is_failing;
+        row->is_warning = row->move == NULL && may_overlap_others(incident, row);
         row->mode_rank = rank_mode(review->mode);
         review_print_title(incident, row->title);
         copy_name(row->problem, incident->lead != NULL ? incident->lead->kind : NULL);

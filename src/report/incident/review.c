@@ -430,12 +430,83 @@ static void follow_failures(struct watch *watch, const struct model *model)
     }
 }
 
+/* ---- regions that stay DEGRADED ---- */
+
+/* The incident that the region still prolongs, although it counts as calm; or NULL. */
+static struct review_incident *lasting_incident(const struct review *review, size_t index)
+{
+    size_t number = review->watch->degraded[index].incident;
+    return number > 0 ? &review->incidents[number - 1] : NULL;
+}
+
+static bool is_lasting(const struct review *review, const struct review_incident *incident)
+{
+    for (size_t i = 0; i < REVIEW_REGIONS; i++) {
+        if (lasting_incident(review, i) == incident) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void follow_degraded(struct review *review, struct instant now)
+{
+    struct watch *watch = review->watch;
+    for (size_t i = 0; i < REVIEW_REGIONS; i++) {
+        struct degraded *region = &watch->degraded[i];
+        if (watch->is_unhealthy[i] && is_set(region->since) &&
+            instant_after(now, region->since) > INCIDENT_LASTING_NS) {
+            region->incident = (size_t)(watch->open - review->incidents) + 1;
+            watch->is_unhealthy[i] = false;
+            watch->calm = is_calm(watch) ? now : (struct instant){0};
+        }
+    }
+}
+
+/* The region is OK or worse. If its incident is still the open one, an OK ends that as usual. */
+static void end_lasting(struct review *review, const struct model *model, size_t index,
+                        enum verdict verdict, struct instant since)
+{
+    struct watch *watch = review->watch;
+    struct review_incident *incident = lasting_incident(review, index);
+    size_t at = watch->degraded[index].incident - 1;
+    watch->degraded[index].incident = 0;
+    if (incident == watch->open && verdict == VERDICT_OK) {
+        watch->is_unhealthy[index] = true;
+        watch->calm = (struct instant){0};
+        return;
+    }
+    if (verdict != VERDICT_OK) {
+        begin_trouble(review, model, since); /* this may move the incidents */
+    }
+    incident = &review->incidents[at];
+    if (incident != watch->open) {
+        incident->end = since;
+        incident->well = verdict == VERDICT_OK ? since : (struct instant){0};
+    }
+}
+
+/* ---- verdicts ---- */
+
 static void take_region(struct review *review, const struct model *model, size_t index,
                         enum verdict verdict, struct instant since, bool is_reported)
 {
     struct watch *watch = review->watch;
     if (index >= REVIEW_REGIONS) {
         return;
+    }
+    bool has_changed = verdict != VERDICT_DEGRADED && verdict != VERDICT_UNKNOWN;
+    if (lasting_incident(review, index) != NULL) {
+        if (!has_changed) {
+            return;
+        }
+        end_lasting(review, model, index, verdict, since);
+    }
+    if (has_changed) {
+        watch->degraded[index].since = (struct instant){0};
+    } else if (verdict == VERDICT_DEGRADED && !is_set(watch->degraded[index].since)) {
+        watch->degraded[index].since =
+            instant_after(since, watch->begin) > 0 ? since : watch->begin;
     }
     bool were_healthy = are_regions_healthy(watch);
     watch->was_alive[index] = watch->was_alive[index] || review_is_life(verdict);
@@ -512,6 +583,9 @@ static void take_lock(struct review *review, const struct model *model)
 
 static bool changes_health(const struct review *review, size_t index, enum verdict verdict)
 {
+    if (lasting_incident(review, index) != NULL) {
+        return verdict != VERDICT_DEGRADED && verdict != VERDICT_UNKNOWN;
+    }
     return review->watch->is_unhealthy[index] ? verdict == VERDICT_OK : verdict_rank(verdict) > 0;
 }
 
@@ -584,6 +658,7 @@ void review_take(struct review *review, const struct model *model, const struct 
         refold(review, model);
         if (watch->open != NULL) {
             follow_failures(watch, model);
+            follow_degraded(review, now);
         }
         if (watch->open != NULL && !is_set(watch->calm)) {
             review_take_servers(watch->open, model);
@@ -622,7 +697,7 @@ void review_take(struct review *review, const struct model *model, const struct 
         review_take_strays(watch->open, model);
     }
     if (watch->open != NULL && is_set(watch->calm) &&
-        instant_after(now, watch->calm) > INCIDENT_CALM_NS) {
+        instant_after(now, watch->calm) > INCIDENT_CALM_NS && !is_lasting(review, watch->open)) {
         close_incident(review, model, now);
     }
 }
@@ -655,6 +730,12 @@ void review_end(struct review *review, const struct model *model)
     }
     review_end_cleared_harms(review, model);
     close_incident(review, model, instant_of(model));
+    for (size_t i = 0; i < REVIEW_REGIONS; i++) {
+        struct review_incident *lasting = lasting_incident(review, i);
+        if (lasting != NULL) {
+            lasting->end = lasting->well = (struct instant){0};
+        }
+    }
     take_lock(review, model);
     review_assign_actions(review);
     review_settle_problems(review);

@@ -37,6 +37,12 @@ struct latest_loss {
     uint32_t mirrors;
 };
 
+/* A region that is DEGRADED. */
+struct degraded {
+    struct instant since; /* unset if it is not */
+    size_t incident; /* once that has lasted for INCIDENT_LASTING_NS: its incident's index + 1 */
+};
+
 struct watch {
     struct latest_loss latest;
     struct instant begin;         /* of the span */
@@ -44,7 +50,8 @@ struct watch {
     struct instant strays;        /* last check for split-brain writes */
     struct instant calm;          /* since when all is well again */
     bool is_failing; /* evt_harm.is_any_failing, unless those harms are only clearing */
-    bool is_unhealthy[REVIEW_REGIONS];
+    bool is_unhealthy[REVIEW_REGIONS]; /* unless it is only DEGRADED, and that lasts */
+    struct degraded degraded[REVIEW_REGIONS];
     bool was_alive[REVIEW_REGIONS]; /* according to a verdict */
     uint64_t lines;                 /* model_lines() already copied */
     size_t mirrors;                 /* view_mirrors() before the event */

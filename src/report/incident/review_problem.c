@@ -150,7 +150,9 @@ static void settle_start(struct review_incident *incident)
 
 static void settle_end(struct review_incident *incident)
 {
-    struct instant end = incident->well;
+    /* A region that stayed DEGRADED may have ended its incident by getting worse. */
+    struct instant end =
+        is_set(incident->well) || incident->region_count == 0 ? incident->well : incident->end;
     for (size_t i = 0; i < incident->problem_tally.count; i++) {
         const struct review_problem *row = &incident->problems[i];
         if (!row->is_failing && row != incident->lead) {

@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/health/witness.h"
 
 #define START_AT_NS INT64_C(1795403564000000000) /* 2026-11-23T03:12:44Z */
@@ -200,7 +201,8 @@ static void put_answers(struct world *world)
     for (size_t i = 0; i < SERVERS; i++) {
         const char *name = servers[i].name;
         const char *region = servers[i].region;
-        if (is_dead(world, region) || world->login_fault != NULL) {
+        if (is_dead(world, region) || text_equal(name, world->dead_server) ||
+            world->login_fault != NULL) {
             continue;
         }
         world_put(world, (struct event){.type = EVT_SERVER,

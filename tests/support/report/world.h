@@ -18,7 +18,8 @@ struct world {
     int64_t mono_ns, at_ns;
     uint64_t seq;
     bool is_rg1_dead;
-    int64_t stuck_bytes; /* that wait on the gateways of rg1-n1 */
+    const char *dead_server; /* one more that does not answer; NULL none */
+    int64_t stuck_bytes;     /* that wait on the gateways of rg1-n1 */
     bool is_mirror_deleted;
     bool is_name_kept;       /* the origin is in rg2 too */
     bool has_no_links;       /* no server answers to questions for gateways */

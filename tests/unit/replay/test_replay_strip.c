@@ -189,6 +189,31 @@ static void an_outage_older_than_the_file_is_an_incident(void **state)
     world_end(&story.world);
 }
 
+static void a_region_that_stays_degraded_does_not_join_its_later_troubles(void **state)
+{
+    static struct logged story;
+    char path[WORLD_PATH_BYTES];
+    struct recording *recording;
+
+    (void)state;
+    begin(&story);
+    pass(&story, 1);
+    story.summary = "{\"verdicts\":{\"rg1\":\"DEGRADED\"}}";
+    happen(&story, "verdict", "rg1 OK -> DEGRADED");
+    pass(&story, 100);
+    happen(&story, "problem", "one that joins it");
+    pass(&story, 600);
+    happen(&story, "problem", "the second");
+    pass(&story, 200);
+    happen(&story, "verdict", "rg1 DEGRADED -> SUSPECT");
+    world_close(&story.world, ST_OK);
+    world_path(&story.world, 0, path);
+    assert_int_equal(recording_open(path, &recording, NULL), ST_OK);
+    assert_int_equal(replay_count_outages(recording, NULL, story.seq).current, 3);
+    recording_close(recording);
+    world_end(&story.world);
+}
+
 static void a_hole_stays_blank(void **state)
 {
     static struct logged story;
@@ -210,6 +235,7 @@ int main(void)
         cmocka_unit_test(nothing_known_is_not_well),
         cmocka_unit_test(one_outage_is_one_incident),
         cmocka_unit_test(an_outage_older_than_the_file_is_an_incident),
+        cmocka_unit_test(a_region_that_stays_degraded_does_not_join_its_later_troubles),
         cmocka_unit_test(a_hole_stays_blank),
     };
 

@@ -16,6 +16,8 @@
 /* After this long it also ends with the next unhealthy verdict, which begins another incident. A
  * region that fails again sooner has not recovered. */
 #define INCIDENT_APART_NS (30 * INT64_C(1000000000))
+/* A region may stay DEGRADED for weeks. After this long its incident goes on, but no further trouble joins it. */
+#define INCIDENT_LASTING_NS (600 * INT64_C(1000000000))
 
 /* The kinds of an EVT_HARM. A warning begins an incident, but only failures keep it open: a warning may last
  * for weeks. The end of the last failure has waited for verdict.clear, so the next trouble is apart at once. */

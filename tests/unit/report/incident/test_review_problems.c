@@ -12,6 +12,7 @@
 #include "farshore/core/problems/harms.h"
 #include "farshore/core/problems/problem.h"
 #include "farshore/report/incident_list.h"
+#include "report/incident/review_impl.h"
 #include "report/incident/review_times.h"
 #include "support/report/story.h"
 
@@ -236,6 +237,50 @@ static void a_failure_that_ended_before_the_death_does_not_date_the_outage(void 
     assert_near(finish(1)->fault, died_at_ns);
 }
 
+static void a_region_that_stays_degraded_does_not_join_its_later_troubles(void **state)
+{
+    (void)state;
+    story.world.dead_server = "rg1-n3";
+    story_run(&story, 700);
+    int64_t full_at_ns = story.world.at_ns;
+    share(30, "stream-full", SEV_CRIT);
+    share(200, "stream-full", SEV_OK);
+    int64_t died_at_ns = story.world.at_ns;
+    story_kill(&story);
+    story_run(&story, 20);
+    assert_near(finish(3)->fault, died_at_ns);
+    const struct review_incident *degraded = story.review.incidents, *full = degraded + 1;
+    assert_null(degraded->lead);
+    assert_in_range(degraded->end.at_ns, died_at_ns, died_at_ns + 5 * NS_PER_S);
+    assert_near(full->fault, full_at_ns);
+    assert_near(full->end, full_at_ns + 30 * NS_PER_S);
+}
+
+static void its_own_incident_lasts_until_it_is_ok(void **state)
+{
+    (void)state;
+    story.world.dead_server = "rg1-n3";
+    story_run(&story, 1300);
+    story.world.dead_server = NULL;
+    int64_t back_at_ns = story.world.at_ns;
+    story_run(&story, 20);
+    const struct review_incident *incident = finish(1);
+    assert_near(incident->end, back_at_ns);
+    assert_int_equal(incident->changes[incident->change_tally.count - 1].after, VERDICT_OK);
+}
+
+static void also_after_another_incident(void **state)
+{
+    (void)state;
+    story.world.dead_server = "rg1-n3";
+    story_run(&story, 700);
+    share(30, "stream-full", SEV_CRIT);
+    share(200, "stream-full", SEV_OK);
+    review_take_present(&story.review, story.world.model);
+    assert_true(is_set(finish(2)->end));
+    assert_false(is_set(story.review.incidents->end));
+}
+
 /* How long before its region's death the incident's clocks start. */
 static int64_t lead_s(enum tri moving_helps, int recovered_s)
 {
@@ -352,6 +397,9 @@ int main(void)
         TEST(a_failure_that_goes_on_as_a_warning_joins_no_later_ones),
         TEST(a_failure_that_ended_before_the_death_does_not_date_the_outage),
         cmocka_unit_test(recordings_that_begin_during_an_outage_add_no_incident),
+        TEST(a_region_that_stays_degraded_does_not_join_its_later_troubles),
+        TEST(its_own_incident_lasts_until_it_is_ok),
+        TEST(also_after_another_incident),
         TEST(an_outage_starts_with_the_failures_before_the_death),
         TEST(but_not_with_those_that_a_move_would_not_end),
         TEST(nor_with_those_that_had_ended),
