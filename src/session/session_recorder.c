@@ -25,6 +25,7 @@
 #include "farshore/core/events/model_copy.h"
 #include "farshore/core/events/snapshot.h"
 #include "farshore/core/formats/incident.h"
+#include "farshore/core/problems/harms.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/views/view.h"
@@ -47,7 +48,8 @@ struct session_recorder {
     bool has_published;
     int64_t second; /* of the last step event; step_syncs counts the syncs within it */
     int step_syncs;
-    int64_t next_loss_mono_ns; /* an earlier summary has no loss */
+    int64_t next_loss_mono_ns;    /* an earlier summary has no loss */
+    int64_t next_trouble_mono_ns; /* an earlier tick does not look for trouble */
 };
 
 static void put_snapshot(void *context, struct strbuf *lines)
@@ -118,13 +120,43 @@ static void put_summary(void *context, struct strbuf *object)
     json_close(&out, '}');
 }
 
+/* True while an incident cannot end, by the rules of core/formats/incident.h. */
+static bool has_trouble(const struct model *model)
+{
+    struct region_view region;
+    for (size_t i = 0; i < view_regions(model); i++) {
+        view_region(model, i, &region);
+        bool is_lasting = region.verdict == VERDICT_DEGRADED && region.for_ns > INCIDENT_LASTING_NS;
+        if (region.verdict != VERDICT_OK && region.verdict != VERDICT_UNKNOWN &&
+            region.verdict != VERDICT_RETIRED && !is_lasting) {
+            return true;
+        }
+    }
+    return harms_failure_age_ns(model, NULL) >= 0;
+}
+
+/* A post-mortem reads one file, so midnight must not divide an incident or a run. */
+static void keep_incident_whole(struct session_recorder *recorder, const struct event *event,
+                                bool is_indexed)
+{
+    bool is_due = event->type == EVT_TICK && event->mono_ns >= recorder->next_trouble_mono_ns;
+    if (is_due) {
+        recorder->next_trouble_mono_ns = event->mono_ns + NS_PER_S;
+    }
+    if (is_indexed || (is_due && has_trouble(recorder->bus->model))) {
+        recorder_prolong(recorder->recorder, event->mono_ns + INCIDENT_CALM_NS);
+    }
+}
+
 /* Add key events to the index, and sync the file after verdicts, marks, runs and steps. */
 static void note_incident(struct session_recorder *recorder, const struct event *event)
 {
     struct incident incident;
-    if (incident_of(event, &incident)) {
+    bool is_indexed = incident_of(event, &incident);
+    if (is_indexed) {
         recorder_incident(recorder->recorder, incident.kind, incident.text);
     }
+    keep_incident_whole(recorder, event, is_indexed);
     bool has_begun = event->type == EVT_STEP && event->u.step.state != ACT_STEP_NOT_STARTED;
     if (has_begun && event->mono_ns / NS_PER_S != recorder->second) {
         recorder->second = event->mono_ns / NS_PER_S;

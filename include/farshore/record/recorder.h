@@ -119,6 +119,9 @@ void recorder_incident(struct recorder *recorder, const char *kind, const char *
 /* Request that all events so far are written and synced now. Does not wait. */
 void recorder_sync(struct recorder *recorder);
 
+/* Start no file for the next day before this monotonic time. No file gets a third day. */
+void recorder_prolong(struct recorder *recorder, int64_t until_mono_ns);
+
 /* Start a new file with the next event. Ignored with options.file. */
 void recorder_rotate(struct recorder *recorder);
 

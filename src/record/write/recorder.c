@@ -55,6 +55,7 @@ struct recorder {
     uint64_t snapshot_bytes;
     bool is_size_pending; /* the writer has yet to make the last snapshot */
     int64_t day;          /* of the file, UTC */
+    int64_t prolonged_ns; /* mono_ns until which the file also takes the next day */
     uint64_t lost;        /* not yet reported to the writer */
     enum recorder_health health;
     int64_t since_ns;
@@ -235,16 +236,16 @@ static bool needs_snapshot(const struct recorder *recorder, bool is_new_file)
 }
 
 /* Setting the clock back across midnight starts no new file; a larger correction does. */
-static bool is_other_day(const struct recorder *recorder, int64_t day)
+static bool is_other_day(const struct recorder *recorder, const struct event *event)
 {
-    return day > recorder->day || day + 1 < recorder->day;
+    int64_t day = event->at_ns / DAY_NS;
+    int64_t last_day = recorder->day + (event->mono_ns < recorder->prolonged_ns ? 1 : 0);
+    return !recorder->has_own_file && (day > last_day || day + 1 < recorder->day);
 }
 
 static void begin_frame(struct recorder *recorder, const struct event *event)
 {
-    int64_t day = event->at_ns / DAY_NS;
-    bool is_new_file =
-        recorder->wants_new_file || (is_other_day(recorder, day) && !recorder->has_own_file);
+    bool is_new_file = recorder->wants_new_file || is_other_day(recorder, event);
     struct recorder_snapshot copy = {0};
     take_snapshot_size(recorder);
     bool widens = recorder->may_widen && !recorder->is_wide && !recorder->is_size_pending &&
@@ -286,13 +287,12 @@ static void begin_frame(struct recorder *recorder, const struct event *event)
     recorder->taken = recorder->handed = 0;
     recorder->frame_bytes = 0;
     recorder->begun_ns = recorder->flushed_ns = event->mono_ns;
-    recorder->day = is_new_file ? day : recorder->day;
+    recorder->day = is_new_file ? event->at_ns / DAY_NS : recorder->day;
 }
 
 static bool is_frame_due(const struct recorder *recorder, const struct event *event)
 {
-    bool is_next_day = is_other_day(recorder, event->at_ns / DAY_NS) && !recorder->has_own_file;
-    return recorder->wants_new_file || is_next_day ||
+    return recorder->wants_new_file || is_other_day(recorder, event) ||
            event->mono_ns - recorder->begun_ns >= recorder->limits.frame_ns ||
            recorder->frame_bytes >= recorder->limits.frame_bytes;
 }
@@ -390,6 +390,11 @@ void recorder_sync(struct recorder *recorder)
     if (recorder->is_in_frame && submit_lines(recorder)) {
         (void)post(recorder, &(struct message){.kind = MESSAGE_SYNC}, NULL);
     }
+}
+
+void recorder_prolong(struct recorder *recorder, int64_t until_mono_ns)
+{
+    recorder->prolonged_ns = until_mono_ns;
 }
 
 void recorder_rotate(struct recorder *recorder)
