@@ -12,6 +12,8 @@
  * Rules: evidence expires after VALID_NS, and at once when the steps have stalled.
  * See:   include/farshore/actions/api.h; tests/integration/failover/namesakes.py
  */
+#include "api_identity.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,6 +42,7 @@ struct api_stream {
     int64_t born_ns;            /* the same by this machine's clock, at the earliest */
     uint64_t group;             /* a hash of its Raft group's name; 0 if none was reported */
     int64_t read_ns;            /* clock_boot_ns() before that report was requested */
+    int64_t deleted_ns;         /* as in api_note_origin_deleted(); 0 if not set */
     bool is_created;            /* by a request of this process */
 };
 
@@ -172,27 +175,71 @@ bool api_is_younger(struct json_span info, int64_t asked_ns, int64_t since_ns)
     return born_at(stream.created_ns, stream.ts_ns, asked_ns) > since_ns;
 }
 
+void api_note_origin_deleted(struct api *api, const char *region, const char *stream,
+                             int64_t deleted_ns)
+{
+    if (api == NULL || stream == NULL || strategy_is_across_domains(api_strategy(api))) {
+        return;
+    }
+    pthread_mutex_lock(&api->pool->mutex);
+    struct api_stream *row =
+        find_row(&api->pool->streams, key_of(api->pool, api->key, region, stream));
+    if (row != NULL && row->deleted_ns == 0) {
+        row->deleted_ns = deleted_ns;
+    }
+    pthread_mutex_unlock(&api->pool->mutex);
+}
+
+void api_forget_deleted_origins(struct api *api)
+{
+    if (api == NULL) {
+        return;
+    }
+    pthread_mutex_lock(&api->pool->mutex);
+    for (size_t i = 0; i < api->pool->streams.capacity; i++) {
+        api->pool->streams.rows[i].deleted_ns = 0;
+    }
+    pthread_mutex_unlock(&api->pool->mutex);
+}
+
+/* An unfenced stream that has a leader is an application's, even if it is older than this run. */
+static bool is_of_deleted_origin(const struct api_stream *row, const struct stream_info *info,
+                                 bool is_consumer)
+{
+    return row->deleted_ns != 0 && (is_consumer || info->config.is_fenced || !info->is_led) &&
+           born_at(info->created_ns, info->ts_ns, clock_wall_ns()) <= row->deleted_ns;
+}
+
+/* A restore returns no info, so until the next read only the fence shows the old stream. */
+static bool is_of_replaced_stream(const struct api_stream *row, const struct stream_info *info)
+{
+    char group[JSZ_NAME_BYTES];
+    return !info->is_led && json_get_text(info->cluster.raft_group, "", group, sizeof(group)) &&
+           row->group != hash_group(group) &&
+           (row->created_ns > info->created_ns || (row->is_created && info->config.is_fenced));
+}
+
 bool api_is_of_deleted(struct api *api, const struct api_request *request, struct json_span reply)
 {
-    char stream[STREAM_NAME_BYTES], group[JSZ_NAME_BYTES];
+    char stream[STREAM_NAME_BYTES];
     if (request->region == NULL ||
-        !js_subject_stream(request->subject, TEXT_PARTS(JS_STREAM_INFO), stream)) {
+        !js_subject_stream(request->subject, TEXT_PARTS(JS_STREAM_INFO, JS_CONSUMER_INFO),
+                           stream)) {
         return false;
     }
+    /* A consumer's info has the same members for its times and its Raft group. */
     const struct stream_info info = stream_info_of(reply);
-    if (info.is_led || stream_info_is_in(&info, request->region) ||
-        !json_get_text(info.cluster.raft_group, "", group, sizeof(group))) {
+    bool is_consumer = js_subject_after(request->subject, JS_CONSUMER_INFO) != NULL;
+    if (info.cluster.name.length == 0 || stream_info_is_in(&info, request->region)) {
         return false;
     }
     pthread_mutex_lock(&api->pool->mutex);
     const struct api_stream *row =
         find_row(&api->pool->streams, key_of(api->pool, api->key, request->region, stream));
-    /* A restore returns no info, so until the next read only the fence shows the old stream. */
-    bool is_replaced =
-        row != NULL && row->group != hash_group(group) &&
-        (row->created_ns > info.created_ns || (row->is_created && info.config.is_fenced));
+    bool is_deleted = row != NULL && (is_of_deleted_origin(row, &info, is_consumer) ||
+                                      (!is_consumer && is_of_replaced_stream(row, &info)));
     pthread_mutex_unlock(&api->pool->mutex);
-    return is_replaced;
+    return is_deleted;
 }
 
 void api_end_request(struct api *api, const struct api_request *request,

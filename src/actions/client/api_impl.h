@@ -193,8 +193,8 @@ struct api_moment api_begin_request(struct api *api);
 void api_end_request(struct api *api, const struct api_request *request,
                      const struct api_reply *reply, struct api_moment sent);
 /*
- * True if a reply to STREAM.INFO is from a deleted stream whose name is in use again. A slow server keeps
- * its replica for minutes, and a replica without a leader responds beside the new stream's leader.
+ * True if a reply to STREAM.INFO or CONSUMER.INFO is from a deleted stream. A slow server keeps its
+ * replica for minutes, which responds beside the meta leader or the new stream's leader.
  */
 bool api_is_of_deleted(struct api *api, const struct api_request *request, struct json_span reply);
 /* ST_REFUSED if the request would change a later stream than the one that was meant. It may read. */

@@ -9,6 +9,7 @@
 
 #include <stdlib.h>
 
+#include "actions/client/api_identity.h"
 #include "actions/client/watch_listener.h"
 #include "actions/steps/custom/approval_impl.h"
 #include "actions/steps/sourcing/recent_ids.h"
@@ -100,6 +101,7 @@ bool executor_begin(struct executor *exec, const struct run_options *options,
 
 void executor_end(struct executor *exec)
 {
+    api_forget_deleted_origins(exec->options->api);
     link_pace_close(exec->link);
     for (size_t i = 0; exec->lanes != NULL && i < exec->graph.lane_count; i++) {
         step_values_free(&exec->lanes[i].values);

@@ -8,6 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "actions/client/api_identity.h"
 #include "executor.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
@@ -66,6 +67,8 @@ void run_identity_begin(struct executor *exec)
         if (step->state == STEP_DONE && api_creates_stream(step->plan.subject, stream)) {
             (void)api_mean_stream(api, step->plan.region, stream,
                                   step->ended_at_ns + (created_ns == 0 ? SKEW_NS : 0), created_ns);
+        } else if (step->state == STEP_DONE && step->plan.kind == DO_ERASE) {
+            api_note_origin_deleted(api, step->plan.region, step->plan.stream, step->ended_at_ns);
         } else if (was_recreated(step)) {
             (void)api_mean_stream(api, step->plan.region, step->plan.stream,
                                   step->undone_at_ns + SKEW_NS, 0);
@@ -79,11 +82,18 @@ void run_identity_open(const struct step_ctx *ctx)
     if (api_creates_stream(ctx->step->subject, stream)) {
         (void)api_mean_stream(ctx->api, ctx->step->region, stream, API_ANY_STREAM, 0);
     }
+    if (step_has_planned(ctx, PLAN_INTERIM)) { /* another run may have deleted the origin */
+        api_note_origin_deleted(ctx->api, ctx->step->region, ctx->step->stream, clock_wall_ns());
+        api_note_origin_deleted(ctx->api, ctx->step->region, ctx->step->expect, clock_wall_ns());
+    }
 }
 
 void run_identity_close(const struct step_ctx *ctx, bool is_done)
 {
     char stream[STREAM_NAME_BYTES], number[NUMBER_TEXT_BYTES];
+    if (is_done && ctx->step->kind == DO_ERASE) {
+        api_note_origin_deleted(ctx->api, ctx->step->region, ctx->step->stream, clock_wall_ns());
+    }
     if (!api_creates_stream(ctx->step->subject, stream)) {
         return;
     }

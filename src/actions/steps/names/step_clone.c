@@ -388,6 +388,10 @@ static enum step_check check_cloned(struct step_ctx *ctx)
         return checked;
     }
     const struct stream_info info = step_info_of(&ctx->info);
+    if (info.config.is_fenced) { /* its delete has not reached every replica */
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE,
+                           "a server still reports the old, fenced %.255s", step->stream);
+    }
     if (!stream_config_mirrors(&info.config, step->expect) || !info.has_state) {
         return step_report(
             ctx, STEP_CHECK_NO,
@@ -727,7 +731,7 @@ static enum fs_status continue_existing(struct step_ctx *ctx, const struct api_r
         return restart(ctx, &info, reply, err);
     }
     if (!stream_config_mirrors(&info.config, ctx->step->expect)) {
-        return err_set(err, ST_REFUSED, "%s", ctx->text);
+        return err_set(err, info.config.is_fenced ? ST_TIMEOUT : ST_REFUSED, "%s", ctx->text);
     }
     if (info.config.num_replicas < planned_replicas(ctx)) {
         /* With its sign: a stream without a limit must not get the planned one. */

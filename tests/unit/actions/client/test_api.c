@@ -8,6 +8,7 @@
 
 #include <string.h>
 
+#include "actions/client/api_identity.h"
 #include "farshore/actions/api.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -183,6 +184,51 @@ static void a_deleted_origin_does_not_answer_for_the_stream_that_has_its_name(vo
     api_close(api);
 }
 
+#define NO_STREAM "{\"error\":{\"code\":404,\"err_code\":10059,\"description\":\"x\"}}"
+#define REPLY(year, subject, cluster)                                                              \
+    "{\"config\":{\"subjects\":[\"" subject "\"]},\"created\":\"" year "-01-01T00:00:00Z\","       \
+    "\"cluster\":{" cluster "}}"
+#define LED_IN(region) "\"name\":\"" region "\",\"leader\":\"a\""
+
+/* Is this reply passed over for the meta leader's, which follows it? */
+static bool is_ignored(struct api *api, const char *subject, const char *first)
+{
+    const struct api_request request = {.region = "rg2", .subject = subject};
+    struct api_reply reply = {0};
+    answers[0] = first;
+    answers[1] = NO_STREAM;
+    assert_int_equal(api_read(api, &request, &reply, NULL), ST_OK);
+    bool has_no_stream = reply.code == API_NO_STREAM;
+    api_reply_end(&reply);
+    return has_no_stream;
+}
+
+static void a_deleted_origin_does_not_answer_while_its_name_is_free(void **state)
+{
+    (void)state;
+    const char *url = "nats://x", *fenced = REPLY("2020", "_FENCED.A.>", LED_IN("rg1"));
+    const char *stream = "$JS.API.STREAM.INFO.A", *consumer = "$JS.API.CONSUMER.INFO.A.worker";
+    const struct api_login login = {.region = "rg2", .urls = &url, .url_count = 1};
+    const struct api_options options = {"o", "r", &login, 1, false};
+    struct api *api = NULL;
+    assert_int_equal(api_open(&api, &options, NULL), ST_OK);
+    assert_false(is_ignored(api, stream, fenced));
+
+    api_note_origin_deleted(api, "rg2", "A", clock_wall_ns());
+    assert_true(is_ignored(api, stream, fenced));
+    assert_true(is_ignored(api, stream, REPLY("2020", "a", "\"name\":\"rg1\"")));
+    assert_true(is_ignored(api, consumer, REPLY("2020", "", LED_IN("rg1"))));
+    assert_false(is_ignored(api, consumer, REPLY("2020", "", LED_IN("rg2"))));
+    assert_false(is_ignored(api, "$JS.API.STREAM.INFO.B", fenced));
+    /* An application has created the stream again. */
+    assert_false(is_ignored(api, stream, REPLY("2020", "a", LED_IN("rg1"))));
+    assert_false(is_ignored(api, consumer, REPLY("2200", "", LED_IN("rg1"))));
+
+    api_forget_deleted_origins(api);
+    assert_false(is_ignored(api, consumer, REPLY("2020", "", LED_IN("rg1"))));
+    api_close(api);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -192,6 +238,7 @@ int main(void)
         cmocka_unit_test(only_the_first_of_several_reads_waits_long_for_a_leader),
         cmocka_unit_test(any_other_answer_is_the_last),
         cmocka_unit_test(a_deleted_origin_does_not_answer_for_the_stream_that_has_its_name),
+        cmocka_unit_test(a_deleted_origin_does_not_answer_while_its_name_is_free),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

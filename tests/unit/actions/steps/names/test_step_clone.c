@@ -128,6 +128,24 @@ static void a_copy_that_will_answer_gets_waits_for_its_followers_to_store_it(voi
     step_end(&ctx);
 }
 
+static void a_fenced_stream_with_the_name_is_the_deleted_one_and_is_waited_for(void **state)
+{
+    (void)state;
+    const struct plan_step step = {.kind = DO_CLONE, .stream = "M", .expect = "A", .body = "{}"};
+    struct step_ctx ctx = {.step = &step, .body = step.body};
+    struct api_reply reply = {0};
+    struct err err = {0};
+    origin_info = "{\"config\":{\"subjects\":[\"_FENCED.M.>\"]},"
+                  "\"state\":{\"messages\":1,\"bytes\":9,\"first_seq\":1,\"last_seq\":1}}";
+    assert_int_equal(step_begin(&ctx, &err), ST_OK);
+    assert_int_equal(step_ops_clone.check(&ctx), STEP_CHECK_NO_RESPONSE);
+    assert_null(strstr(ctx.text, "another client"));
+    assert_int_equal(step_ops_clone.execute(&ctx, &reply, &err), ST_TIMEOUT);
+    origin_info = NULL;
+    api_reply_end(&reply);
+    step_end(&ctx);
+}
+
 static int64_t room_for(const char *config, uint64_t held_bytes)
 {
     const struct plan_step step = {.values = {{PLAN_NEEDS_ROOM, "true"}}, .value_count = 1};
@@ -150,6 +168,7 @@ int main(void)
         cmocka_unit_test(the_step_says_whether_the_mirror_has_connected),
         cmocka_unit_test(before_2_11_a_buckets_mirror_begins_with_all_replicas),
         cmocka_unit_test(a_copy_that_will_answer_gets_waits_for_its_followers_to_store_it),
+        cmocka_unit_test(a_fenced_stream_with_the_name_is_the_deleted_one_and_is_waited_for),
         cmocka_unit_test(a_full_copy_is_created_with_space_for_the_marker),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
