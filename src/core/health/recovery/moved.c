@@ -552,6 +552,12 @@ bool moved_is_reclaiming(const struct model *model, uint32_t region)
     return false;
 }
 
+static bool is_evacuation_of(const struct model *model, const struct run_row *run, uint32_t region)
+{
+    return region != ROW_NONE && text_equal(run->from, model->regions[region].name) &&
+           text_equal(run->verb, name_of(&names_plan_verb, VERB_EVACUATE));
+}
+
 /* The run's own steps report those fences, and the configs lag. A run suppresses no alarm if it has
  * stopped, no longer reports, or leaves a stream without a writer for long. */
 bool moved_is_run_moving(const struct model *model, uint32_t region)
@@ -560,7 +566,8 @@ bool moved_is_run_moving(const struct model *model, uint32_t region)
         const struct run_row *run = &model->runs[i];
         struct gap_view gap;
         bool pauses_writes = (run->traits & (RUN_MOVES_LIVE | RUN_ONLY_RECLAIMS)) != 0 ||
-                             is_reclaim_in(model, run, region);
+                             is_reclaim_in(model, run, region) ||
+                             is_evacuation_of(model, run, region);
         enum run_place place = run->is_here ? RUN_HERE : RUN_ELSEWHERE;
         if (!pauses_writes || !is_recent(model, run) || run_is_overdue(model, run)) {
             continue;
@@ -570,6 +577,32 @@ bool moved_is_run_moving(const struct model *model, uint32_t region)
         }
     }
     return false;
+}
+
+/* An evacuation has checked the fences of the servers that respond, and the others count as dead. But
+ * an origin that it does not delete still needs its fence on those. */
+static bool is_covered_by_evacuation(const struct model *model, uint32_t region)
+{
+    for (uint32_t i = 0; i < model->run_count; i++) {
+        const struct run_row *run = &model->runs[i];
+        if (is_evacuation_of(model, run, region) &&
+            (run->state != ACT_DONE || is_recent(model, run) ||
+             model->regions[region].successors == 0)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A region that has responded all through its evacuation is not back. */
+static enum moved_state suppress_false_return(const struct model *model, uint32_t region,
+                                              enum moved_state now)
+{
+    enum moved_state before = model->regions[region].moved;
+    bool has_left = before == MOVED_AWAY || before == MOVED_UNREPORTED;
+    return now == MOVED_UNREPORTED && !has_left && is_covered_by_evacuation(model, region)
+               ? MOVED_NOTHING
+               : now;
 }
 
 /* While a run moves streams there is no new alarm, except for two writers and for a region that returns. */
@@ -588,7 +621,8 @@ void moved_evaluate(struct model *model)
 {
     for (uint32_t i = 0; i < model->region_count; i++) {
         struct region_row *row = &model->regions[i];
-        enum moved_state state = suppress_during_run(model, i, state_of(model, i));
+        enum moved_state state = suppress_false_return(model, i, state_of(model, i));
+        state = suppress_during_run(model, i, state);
         if (state != row->moved) {
             enum moved_state before = row->moved;
             row->moved = state;

@@ -147,11 +147,22 @@ static void add_sighting(struct return_harm *harm, int64_t first_at_ns, int64_t 
     }
 }
 
+/* A follower whose server has been up since before the delete has not returned: it only applies that late. */
+static bool is_deleted_late(const struct model *model, const struct stream_row *row,
+                            const struct evt_stream *event)
+{
+    uint32_t server = model_find_server(model, event->server);
+    return server != ROW_NONE && model->servers[server].state == SERVER_UP &&
+           model->servers[server].since.at_ns < row->created_ns && !event->is_leader &&
+           event->last_ts_ns <= row->created_ns;
+}
+
 void harm_note_stale(struct model *model, struct stream_row *row, uint32_t region,
                      const struct evt_stream *event)
 {
     struct return_harm *harm = &row->harm;
-    if (moved_former_region(model, row) != region || coverage_is_own(row->stream)) {
+    if (moved_former_region(model, row) != region || coverage_is_own(row->stream) ||
+        is_deleted_late(model, row, event)) {
         return;
     }
     model_set_text(model, &harm->region, row->former_region);

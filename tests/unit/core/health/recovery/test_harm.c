@@ -234,7 +234,7 @@ static void a_demote_ends_the_report_but_not_the_alarm(void **state)
 #define ALL_REPLICAS ",\\\"imported\\\":true"
 
 /* A slow server lists the deleted origin once more, and then falls silent. */
-static void evacuate_slow_server(const char *record)
+static void evacuate_slow_server(const char *record, bool is_leader)
 {
     static const char *const steps[] = {"erase.ORDERS", NULL};
     streams[ORIGIN].last_ts_ns = world.at_ns;
@@ -245,7 +245,7 @@ static void evacuate_slow_server(const char *record)
     streams[ORIGIN].name = NULL;
     reclaim_name(2);
     deleted.servers = 1U << 2;
-    deleted.leader = -1;
+    deleted.leader = is_leader ? 2 : -1;
     streams[ORIGIN] = deleted;
     pass(1);
     world.is_alive[2] = false;
@@ -259,7 +259,7 @@ static void evacuate_slow_server(const char *record)
 static void a_drained_origin_has_no_return_and_no_writes(void **state)
 {
     (void)state;
-    evacuate_slow_server(RECORDED(READ_TO(107) ALL_REPLICAS ",\\\"drained\\\":true"));
+    evacuate_slow_server(RECORDED(READ_TO(107) ALL_REPLICAS ",\\\"drained\\\":true"), true);
     assert_int_equal(harm().state, HARM_NO_WRITE);
     assert_false(world_has_change(&world, "seen too briefly"));
     assert_int_equal(moved_of(0).state, MOVED_NOTHING);
@@ -269,9 +269,67 @@ static void a_drained_origin_has_no_return_and_no_writes(void **state)
 static void without_a_drain_the_same_stale_copy_is_unknown(void **state)
 {
     (void)state;
-    evacuate_slow_server(RECORDED(READ_TO(107) ALL_REPLICAS));
+    evacuate_slow_server(RECORDED(READ_TO(107) ALL_REPLICAS), true);
     assert_int_equal(alarms().worst, ALARM_UNSURE);
     assert_non_null(strstr(step().text, "finish the return"));
+}
+
+static void a_follower_that_deletes_its_replica_late_has_accepted_no_writes(void **state)
+{
+    (void)state;
+    evacuate_slow_server(RECORDED(READ_TO(107) ALL_REPLICAS), false);
+    assert_int_equal(alarms_of_writes(), 0);
+    assert_non_null(strstr(step().text, "finish the return"));
+}
+
+/* Two servers of rg1 are dead, and the third one applies each step. */
+static void evacuate_sick_region(void)
+{
+    static const char *const steps[] = {"erase.ORDERS", NULL};
+    streams[ORIGIN].last_ts_ns = world.at_ns;
+    world.is_alive[1] = world.is_alive[2] = false;
+    streams[ORIGIN].leader = -1;
+    pass(70);
+    int64_t begun_ns = world.at_ns;
+    post_run("evacuate", ACT_RUNNING, steps);
+    streams[ORIGIN].subjects = "_FENCED.ORDERS.>";
+    pass(2);
+    assert_int_equal(moved_of(0).state, MOVED_NOTHING);
+    promote_mirror(2);
+    assert_int_equal(moved_of(0).state, MOVED_NOTHING);
+    assert_string_equal(logged(begun_ns, SEV_CRIT), "");
+    post_run("evacuate", ACT_STOPPED, steps);
+    pass(15);
+    assert_int_equal(moved_of(0).state, MOVED_NOTHING);
+}
+
+static void an_evacuated_region_is_not_back(void **state)
+{
+    (void)state;
+    evacuate_sick_region();
+}
+
+static void a_region_that_dies_in_its_evacuation_does_come_back(void **state)
+{
+    (void)state;
+    evacuate_sick_region();
+    kill_rg1();
+    assert_int_equal(moved_of(0).state, MOVED_AWAY);
+    world.is_alive[0] = true;
+    world_conn(&world, "rg1", CONN_UP);
+    pass(5);
+    assert_int_equal(moved_of(0).state, MOVED_UNREPORTED);
+}
+
+static void the_stale_copy_of_a_server_that_returns_after_an_evacuation_is_unknown(void **state)
+{
+    (void)state;
+    evacuate_slow_server(RECORDED(READ_TO(107) ALL_REPLICAS), false);
+    world.is_alive[2] = true;
+    pass(1);
+    streams[ORIGIN].name = NULL;
+    pass(10);
+    assert_int_equal(alarms().counts[ALARM_UNSURE], 1);
 }
 
 static void only_a_whole_reconcile_ends_the_alarm(void **state)
@@ -490,6 +548,10 @@ int main(void)
         TEST(a_demote_ends_the_report_but_not_the_alarm),
         TEST(a_drained_origin_has_no_return_and_no_writes),
         TEST(without_a_drain_the_same_stale_copy_is_unknown),
+        TEST(a_follower_that_deletes_its_replica_late_has_accepted_no_writes),
+        TEST(an_evacuated_region_is_not_back),
+        TEST(a_region_that_dies_in_its_evacuation_does_come_back),
+        TEST(the_stale_copy_of_a_server_that_returns_after_an_evacuation_is_unknown),
         TEST(only_a_whole_reconcile_ends_the_alarm),
         TEST(folders_that_a_failback_left_unread_are_noted),
         TEST(a_reconcile_does_not_undo_two_writers),
