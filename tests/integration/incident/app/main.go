@@ -190,6 +190,11 @@ func retry(ctx context.Context, request func(context.Context) error) error {
 	}
 }
 
+// forOneMessage starts the time limit again, because the time for all messages grows with the incident.
+func forOneMessage(ctx context.Context) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(context.WithoutCancel(ctx), exitTimeout)
+}
+
 func connect(role string) jetstream.JetStream { return connectTo(*servers, role) }
 
 func connectTo(urls, role string, more ...nats.Option) jetstream.JetStream {
@@ -636,8 +641,7 @@ func (c *client) read(ctx context.Context, stream string) {
 	}
 	last := info.State.LastSeq
 	for seq := uint64(1); seq <= last; seq++ {
-		// Each message has its own limit, because the time for all of them grows with the incident.
-		ctx, cancel := context.WithTimeout(context.WithoutCancel(ctx), exitTimeout)
+		ctx, cancel := forOneMessage(ctx)
 		check(retry(ctx, func(ctx context.Context) error {
 			var reply struct {
 				Error   *jetstream.APIError
@@ -672,11 +676,13 @@ func (c *client) fill(ctx context.Context, count, padding int) {
 		check(retry(ctx, c.attach))
 	}
 	for n := range count {
+		ctx, cancel := forOneMessage(ctx)
 		if c.Objects != nil {
 			check(c.set(ctx, latestPrefix+*name, n, padding, false))
 		} else {
 			check(c.write(ctx, fmt.Sprint(*name, "-", n), padding))
 		}
+		cancel()
 	}
 }
 
