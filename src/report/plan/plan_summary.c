@@ -249,9 +249,6 @@ static void add_copy_total(struct summary *summary)
     phase_put_count(missing, "message", out);
     if (unknown != NULL) {
         STRBUF_PUT(out, "; unknown for ", unknown->name, ": ", unknown->why);
-    } else if (
-        is_unfetched) { /* the watchers count whole streams, and only the run compares them */
-        strbuf_put(out, ", less all that were replicated");
     }
     summary_end_row(summary, SUMMARY_FACT, unknown != NULL ? SEV_UNKNOWN : SEV_INFO, "To copy");
     plan_put_conflicts(plan, out);

@@ -99,8 +99,7 @@ static void messages_that_only_watchers_have_are_not_all_called_missing(void **s
                               .to = "rg2",
                               .tails = &tail,
                               .tail_count = 1};
-    assert_string_equal(row_of(&plan, NULL, "To copy"),
-                        "up to 352 messages, less all that were replicated");
+    assert_string_equal(row_of(&plan, NULL, "To copy"), "up to 352 messages");
 }
 
 static void a_repair_shows_the_count_of_its_phrase(void **state)
