@@ -143,7 +143,8 @@ static enum pump_result side_pump(struct proxy_connection *connection, int side,
             return PUMP_THROTTLED;
         }
         pieces = flow_ready(&from->flow, now_ns, (size_t)allowed, iov);
-        struct msghdr message = {.msg_iov = iov, .msg_iovlen = (size_t)pieces};
+        /* The count is a size_t in glibc, and an int in musl. */
+        struct msghdr message = {.msg_iov = iov, .msg_iovlen = (typeof(message.msg_iovlen))pieces};
         ssize_t count = sendmsg(to->fd, &message, MSG_NOSIGNAL | MSG_DONTWAIT);
         if (count < 0 && errno == EINTR) {
             continue;
