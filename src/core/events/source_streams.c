@@ -161,6 +161,19 @@ static void note_members(struct model *model, struct stream_row *row,
     }
 }
 
+/* Until a restarted server has read its assignments, it has no Raft group, and calls itself the leader. */
+static struct evt_stream without_false_lead(const struct stream_row *row,
+                                            const struct evt_stream *event)
+{
+    struct evt_stream report = *event;
+    if (event->is_sole && event->group == NULL && row->group_hash != 0 && row->replicas > 1 &&
+        event->created_ns == row->created_ns) {
+        report.is_leader = report.is_sole = false;
+        report.leader = NULL;
+    }
+    return report;
+}
+
 static void apply_stream(struct model *model, const struct event *any)
 {
     const struct evt_stream *event = &any->u.stream;
@@ -172,6 +185,8 @@ static void apply_stream(struct model *model, const struct event *any)
     }
     struct stream_row *row = &model->streams[stream];
     moved_note_sample(model, row, event);
+    const struct evt_stream report = without_false_lead(row, event);
+    event = &report;
     row->seen_mono_ns = model->mono_ns;
     row->gone_mono_ns = NEVER;
     note_members(model, row, event);

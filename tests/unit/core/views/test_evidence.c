@@ -355,6 +355,21 @@ static void restart_the_third_replica(uint64_t seq)
     pass(20);
 }
 
+static void a_restarted_replica_without_its_raft_group_is_no_leader(void **state)
+{
+    (void)state;
+    now.stream.group = "S-R3F-a";
+    now.stream.is_leader = false;
+    pass(22);
+    now.stream.is_leader = now.stream.is_sole = true;
+    now.stream.group = now.stream.raft = NULL;
+    pass(6);
+    assert_int_equal(writes(), WRITES_NO_LEADER);
+    now.stream.group = "S-R3F-a"; /* its peers were removed */
+    pass(1);
+    assert_int_equal(writes(), WRITES_OK);
+}
+
 static void a_replica_with_unnamed_peers_lacks_the_dead_servers_of_its_region(void **state)
 {
     (void)state;
@@ -668,6 +683,7 @@ int main(void)
         ONE(an_account_expires_by_its_newest_jwt),
         ONE(a_stream_without_a_leader_is_a_problem_after_an_election),
         ONE(no_application_is_served_only_if_no_stream_has_a_leader),
+        ONE(a_restarted_replica_without_its_raft_group_is_no_leader),
         ONE(a_replica_with_unnamed_peers_lacks_the_dead_servers_of_its_region),
         ONE(an_outdated_replica_that_restarts_alone_is_no_rollback),
         ONE(a_consumer_without_a_leader_has_no_count),
