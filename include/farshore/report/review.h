@@ -95,13 +95,20 @@ struct review_server {
     struct instant last_reply;
 };
 
+/* The streams that a failover left behind, while they were down. */
+struct review_left_behind {
+    char first[REVIEW_TITLE_BYTES];
+    uint32_t count;      /* 0: there were none */
+    struct instant back; /* of the last one; unset while any is down */
+};
+
 /* One region's history during an incident. */
 struct review_region {
     char *name;
     enum region_role role;
     enum verdict worst;
-    bool is_older;                                  /* never seen alive: `life` is unset */
-    struct instant life;                            /* last sign of life before `worst` */
+    bool is_older;        /* never seen alive: `life` is unset */
+    struct instant life;  /* last sign of life before `worst` */
     struct instant unhealthy, worst_at, down, well; /* first occurrence; for `well`, the last */
     struct instant fault;                           /* when the lab injected a fault */
     char *fault_words;
@@ -135,6 +142,7 @@ struct review_incident {
     size_t main;         /* index of the worst affected region; its name is NULL if there is none */
     struct instant well; /* since when its regions are healthy again */
     struct review_server *servers;
+    struct review_left_behind left_behind;
     struct review_problem *problems;
     struct tally server_tally, problem_tally;
     const struct review_problem *lead; /* set by review_end(); NULL if it is about a region */

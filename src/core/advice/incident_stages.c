@@ -219,10 +219,8 @@ static void follow_applications(const struct stage_ctx *ctx)
     }
     enum stage_state state = view.back > 0 ? STAGE_PARTIAL : STAGE_PENDING;
     state = view.is_working ? STAGE_DONE : state;
-    /* A stream that stayed behind works only since its region's return. */
-    int64_t served_at_ns = ctx->region->has_origins ? ctx->seen_at_ns : 0;
     set_stage(row, STAGE_APPLICATIONS, is_ours && view.is_known ? state : STAGE_UNKNOWN,
-              wide_later(view.working_at_ns, served_at_ns));
+              view.working_at_ns);
 }
 
 /*

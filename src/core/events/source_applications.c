@@ -345,6 +345,7 @@ static const struct state_field move_columns[] = {
     COUNTS(COLUMN_ADDED, "edges", counts[APPLICATION_EDGE]),
     COUNTS(COLUMN_ADDED, "copies", counts[APPLICATION_EDGE_COPY]),
     COLUMN_ADDED("edge_at_ns", edge_at_ns, STATE_I64),
+    COLUMN_ADDED("down_at_ns", down_at_ns, STATE_I64),
 };
 #undef ROW
 

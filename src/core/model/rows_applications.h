@@ -56,6 +56,7 @@ struct application_move_row {
     bool is_logged; /* the missing ones were named in the log */
     struct application_counts counts[APPLICATION_KINDS];
     int64_t working_at_ns;
+    int64_t down_at_ns; /* when a stream that was left behind was last not seen working; 0 never */
     int64_t edge_at_ns; /* when an edge was last seen; 0 never. It outlasts the move. */
 };
 

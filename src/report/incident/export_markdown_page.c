@@ -192,7 +192,7 @@ static void put_outages(const struct review *review, const struct outage_sum *su
                         struct strbuf *out)
 {
     if (sum->count == 0) {
-        strbuf_printf(out, "no %s was seen failing for 3 s or longer.\n", noun);
+        strbuf_printf(out, "no %s was seen failing for 3 s or longer.", noun);
         return;
     }
     phase_put_count(sum->count, noun, out);
@@ -215,7 +215,32 @@ static void put_outages(const struct review *review, const struct outage_sum *su
         markdown_code(out, sum->error);
         strbuf_put(out, ".");
     }
-    strbuf_put(out, "\n");
+}
+
+static void put_left_behind(const struct review *review, const struct review_incident *incident,
+                            struct strbuf *out)
+{
+    const struct review_left_behind *left = &incident->left_behind;
+    struct review_time stages[REVIEW_TIMES];
+    if (left->count == 0) {
+        return;
+    }
+    STRBUF_PUT(out, " The ", review_move_name(incident), " left ");
+    markdown_code(out, left->first);
+    if (left->count > 1) {
+        strbuf_put(out, " and ");
+        phase_put_count(left->count - 1, "more stream", out);
+    }
+    if (!is_set(left->back)) {
+        strbuf_put(out, " behind, which still accepted no writes at the end.");
+        return;
+    }
+    strbuf_put(out, " behind, which accepted no writes until ");
+    markdown_clock(out, left->back);
+    strbuf_put(out, ", **");
+    (void)review_stages(review, incident, stages);
+    markdown_length(out, instant_after(left->back, stages[0].when));
+    strbuf_put(out, "** after the outage began.");
 }
 
 static void put_applications(const struct review *review, const struct review_incident *incident,
@@ -265,13 +290,16 @@ static void put_impact(const struct review *review, const struct review_incident
     if (review->has_writes) {
         put_outages(review, &writes, "probed subject", out);
     } else {
-        strbuf_put(out, "not measured, because the recording has no write probes.\n");
+        strbuf_put(out, "not measured, because the recording has no write probes.");
     }
+    put_left_behind(review, incident, out);
+    strbuf_put(out, "\n");
     put_stall(review, incident, out);
     put_applications(review, incident, out);
     if (review->has_probes) {
         strbuf_put(out, "- The regions' own endpoints: ");
         put_outages(review, &probes, "probe", out);
+        strbuf_put(out, "\n");
     }
     strbuf_put(out, "- " OPEN_MARK "what users noticed; requests, money and error budget.\n\n");
 }

@@ -16,14 +16,17 @@
 #include "farshore/core/formats/incident.h"
 #include "farshore/core/formats/plan_phase.h"
 #include "farshore/core/health/view_alarms.h"
+#include "farshore/core/health/view_still_down.h"
 #include "farshore/core/plan/verb.h"
 #include "farshore/core/util/wide.h"
+#include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_applications.h"
 #include "farshore/core/views/view_run.h"
 #include "review_impl.h"
 
-#define MISSING_NAMED 2            /* applications */
-#define RUN_NEWS_NS (5 * NS_PER_S) /* a run that is reported later has not just begun */
+#define MISSING_NAMED 2                  /* applications */
+#define RUN_NEWS_NS (5 * NS_PER_S)       /* a run that is reported later has not just begun */
+#define CONFIG_POLLED_NS (15 * NS_PER_S) /* by then a promoted stream is known as such */
 
 static void replace_text(char **slot, const char *text)
 {
@@ -218,6 +221,44 @@ static void take_stall(struct review *review, const struct model *model, struct 
     stall->end = now;
 }
 
+/* Until a failover has settled, the streams that it moves look as if it had left them. */
+static bool is_failing_over(const struct review *review, struct instant now)
+{
+    const struct review_action *action = &review->actions[review->action_tally.count - 1];
+    return verb_name_has(action->verb, VERB_LOSES_MESSAGES) && action->state != ACT_REFUSED &&
+           (action->state == ACT_RUNNING || instant_after(now, action->end) < CONFIG_POLLED_NS);
+}
+
+static void take_left_behind(struct review *review, const struct model *model, struct instant now)
+{
+    struct review_incident *incident = review->watch->open;
+    struct still_down first;
+    char name[VIEW_QUALIFIED_BYTES];
+    if (incident == NULL) {
+        return;
+    }
+    struct review_left_behind *left = &incident->left_behind;
+    if (is_failing_over(review, now)) {
+        /* This run may move them after all. One that finds them up is about another outage. */
+        *left = is_set(left->back) ? *left : (struct review_left_behind){0};
+        return;
+    }
+    if (is_set(left->back) && is_set(review->watch->calm)) {
+        return; /* an election after the recovery does not prolong the outage */
+    }
+    uint32_t count = view_still_down(model, &first);
+    if (count > left->count) {
+        const char *account = view_has_several_accounts(model) ? first.account : NULL;
+        text_copy(left->first, sizeof(left->first), view_qualified(account, first.stream, name));
+        left->count = count;
+    }
+    if (count > 0) {
+        left->back = (struct instant){0};
+    } else if (left->count > 0 && !is_set(left->back) && view_still_down_is_over(model)) {
+        left->back = now;
+    }
+}
+
 void review_take_action(struct review *review, const struct model *model, const struct event *event,
                         struct instant now)
 {
@@ -234,6 +275,7 @@ void review_take_action(struct review *review, const struct model *model, const 
         take_applications(review, model, now);
         if (event->type == EVT_TICK) {
             take_stall(review, model, now);
+            take_left_behind(review, model, now);
         }
     }
 }

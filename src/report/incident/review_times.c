@@ -195,6 +195,26 @@ static bool is_counted(const struct review_incident *incident, const struct revi
            (is_write || text_equal(row->region, main_region(incident)->name));
 }
 
+static void judge_recovery(int64_t took_ns, bool may_be_longer, struct review_time *out)
+{
+    out->result = out->objective_ns <= 0        ? OBJECTIVE_NONE
+                  : took_ns > out->objective_ns ? OBJECTIVE_MISSED
+                  : may_be_longer               ? OBJECTIVE_OPEN
+                                                : OBJECTIVE_MET;
+}
+
+/* The streams that were left behind were down for longer than any probe shows. */
+static void set_left_behind_time(const struct review *review,
+                                 const struct review_incident *incident, bool is_unsure,
+                                 struct review_time *out)
+{
+    struct instant back = incident->left_behind.back;
+    set_time(back, "the streams that were left behind had leaders again",
+             "a stream that was left behind was still down at the end", out);
+    judge_recovery(instant_after(is_set(back) ? back : review->end, incident->fault),
+                   is_unsure || !is_set(back), out);
+}
+
 /* Set when the last outage ended. An outage that began before the recording cannot count as meeting
  * the objective. has_any: the recording has probes of this kind. */
 static void set_recovery_time(const struct review *review, const struct review_incident *incident,
@@ -212,6 +232,12 @@ static void set_recovery_time(const struct review *review, const struct review_i
             older += row->is_older ? 1 : 0;
             out->when = row->to.mono_ns > out->when.mono_ns ? row->to : out->when;
         }
+    }
+    const struct review_left_behind *left = &incident->left_behind;
+    if (is_write && left->count > 0 && back == count &&
+        (!is_set(left->back) || left->back.mono_ns > out->when.mono_ns)) {
+        set_left_behind_time(review, incident, is_unsure, out);
+        return;
     }
     const char *what =
         count == 1 ? (is_write ? "subject" : "probe") : (is_write ? "subjects" : "probes");
@@ -236,10 +262,7 @@ static void set_recovery_time(const struct review *review, const struct review_i
     }
     /* A probe passes a full stream, so it cannot disprove a problem. */
     is_unsure = is_unsure || (count == 0 && incident->lead != NULL && incident->lead->is_failing);
-    out->result = out->objective_ns <= 0                   ? OBJECTIVE_NONE
-                  : took_ns > out->objective_ns            ? OBJECTIVE_MISSED
-                  : back < count || is_unsure || older > 0 ? OBJECTIVE_OPEN
-                                                           : OBJECTIVE_MET;
+    judge_recovery(took_ns, back < count || is_unsure || older > 0, out);
 }
 
 static void set_after(struct review_time *time, struct instant from)

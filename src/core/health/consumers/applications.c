@@ -862,10 +862,13 @@ void applications_evaluate(struct model *model)
     compare(model, move);
     log_missing(model, move);
     const struct application_counts total = applications_total(move);
+    bool are_streams_up = view_still_down_is_over(model);
     bool is_working = move->is_shown && applications_are_known(move) &&
-                      total.missing + total.unknown == 0 && view_still_down(model, NULL) == 0;
+                      total.missing + total.unknown == 0 && are_streams_up;
     bool was_working = move->working_at_ns > 0;
-    move->working_at_ns = is_working ? wide_later(total.last_at_ns, move->ended_at_ns) : 0;
+    move->down_at_ns = are_streams_up ? move->down_at_ns : model->at_ns;
+    int64_t since_at_ns = wide_later(move->ended_at_ns, move->down_at_ns);
+    move->working_at_ns = is_working ? wide_later(total.last_at_ns, since_at_ns) : 0;
     if (is_working && !was_working && total.before > 0) {
         CHANGE(model, SEV_INFO, "no application is missing after the move to ", move->to);
     }

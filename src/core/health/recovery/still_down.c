@@ -1,5 +1,5 @@
 /*
- * still_down.c - which streams are down with their region, and which of them a failover has left there.
+ * still_down.c - which streams are down with their region, and which a failover has left down there.
  *
  * See: tests/unit/core/health/recovery/test_still_down.c
  */
@@ -10,6 +10,7 @@
 #include "core/health/judge.h"
 #include "core/health/sourcing/sourcing.h"
 #include "core/health/stream_life.h"
+#include "core/health/stream_quorum.h"
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/mirror_name.h"
@@ -33,33 +34,65 @@ bool service_is_out(const struct model *model, uint32_t region)
     return is_down && !wiring_is_stretched(model) && !sourcing_is_virtual(model);
 }
 
-static bool may_have_streams_down(const struct model *model, uint32_t region)
-{
-    return view_has_failed_over(model, region) && service_is_out(model, region);
-}
-
 /* A mirror that has mirrors of its own is handed over like an origin, so only its config shows that. */
 static bool is_left_in(const struct stream_row *row, uint32_t region)
 {
     return service_depends_on(row, region) && !json_has(json_span_text(row->raw_config), "mirror");
 }
 
+/* Would its leader have reported by now? A stream that no server lists may have been deleted. */
+static bool is_missed(const struct model *model, const struct stream_row *row)
+{
+    bool is_listed = !row->is_past && model_age(model, row->seen_mono_ns) <=
+                                          MISSES * judge_streams_interval(model, row->region);
+    return judge_answers(model, row->region) && judge_has_reported(model, row->region) &&
+           (is_listed || row->sole_server != NULL);
+}
+
+static enum tri is_left_down(const struct model *model, const struct stream_row *row)
+{
+    if (row->region == ROW_NONE || !view_has_failed_over(model, row->region)) {
+        return TRI_NO;
+    }
+    bool is_out = service_is_out(model, row->region);
+    bool has_quorum = !is_out && stream_has_leader(model, row) && !stream_is_led_alone(model, row);
+    if (has_quorum || !is_left_in(row, row->region)) {
+        return TRI_NO;
+    }
+    if (is_out) {
+        return TRI_YES;
+    }
+    if (stream_last_role(model, row) != STREAM_IS_WRITER) {
+        return TRI_NO;
+    }
+    return is_missed(model, row) ? TRI_YES : TRI_UNKNOWN;
+}
+
 bool stream_is_still_down(const struct model *model, const struct stream_row *row)
 {
-    return row->region != ROW_NONE && may_have_streams_down(model, row->region) &&
-           is_left_in(row, row->region);
+    return is_left_down(model, row) == TRI_YES;
+}
+
+bool view_still_down_is_over(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        if (is_left_down(model, &model->streams[i]) != TRI_NO) {
+            return false;
+        }
+    }
+    return true;
 }
 
 bool view_still_down_next(const struct model *model, size_t *at, struct still_down *out)
 {
     for (uint32_t region = 0; region < model->region_count; region++) {
         size_t first = (size_t)region * model->stream_count, end = first + model->stream_count;
-        if (*at >= end || !may_have_streams_down(model, region)) {
+        if (*at >= end || !view_has_failed_over(model, region)) {
             continue;
         }
         for (*at = *at > first ? *at : first; *at < end;) {
             const struct stream_row *row = &model->streams[(*at)++ - first];
-            if (is_left_in(row, region)) {
+            if (row->region == region && stream_is_still_down(model, row)) {
                 *out = (struct still_down){row->account, row->stream, model->regions[region].name};
                 return true;
             }

@@ -6,6 +6,7 @@ fs_test(export_lines SUPPORT report/world dns_names LIBS PkgConfig::CJSON)
 fs_test(net_loss ONE_THREAD SUPPORT report/story report/world dns_names)
 fs_test(review ONE_THREAD SUPPORT report/story report/world dns_names)
 fs_test(review_chart ONE_THREAD SUPPORT report/story report/world dns_names)
+fs_test(review_left_behind ONE_THREAD SUPPORT core/names_world core/world)
 fs_test(review_problems ONE_THREAD SUPPORT report/story report/world dns_names)
 fs_test(review_story ONE_THREAD SUPPORT report/story report/world dns_names)
 

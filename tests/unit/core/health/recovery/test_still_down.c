@@ -43,6 +43,17 @@ static enum stage_state applications_stage(void)
     return incident.stages[STAGE_APPLICATIONS].state;
 }
 
+static void assert_working_since(int64_t at_ns)
+{
+    struct incident_view incident;
+    view_incident(world.model, &incident);
+    int64_t began_at_ns = world.at_ns - incident.elapsed_ns;
+    assert_int_equal(incident.stages[STAGE_APPLICATIONS].state, STAGE_DONE);
+    assert_in_range(began_at_ns + incident.stages[STAGE_APPLICATIONS].after_ns, at_ns - NS_PER_S,
+                    at_ns + 3 * NS_PER_S);
+    assert_in_range(applications().working_at_ns, at_ns - NS_PER_S, at_ns + 3 * NS_PER_S);
+}
+
 static bool return_plan_has(const char *part)
 {
     struct strbuf text;
@@ -82,12 +93,45 @@ static void the_applications_do_not_work_while_a_stream_is_down(void **state)
     assert_int_equal(coverage.bare, 1);
     assert_true(return_plan_has("did not move them: NEWS\n"));
 
+    pass_with_clients(60);
+    int64_t restored_at_ns = world.at_ns;
     streams[EXTRA] = (struct replicas){
         .name = "NEWS", .servers = RG2, .leader = 3, .created_ns = 1, .subjects = "news.>"};
     pass_with_clients(15);
     assert_int_equal(view_still_down(world.model, NULL), 0);
-    assert_true(applications().is_working);
-    assert_int_equal(applications_stage(), STAGE_DONE);
+    assert_working_since(restored_at_ns);
+}
+
+static void a_stream_without_a_leader_in_an_evacuated_region_is_down(void **state)
+{
+    (void)state;
+    streams[EXTRA] = (struct replicas){
+        .name = "JOBS", .servers = RG1, .leader = 0, .created_ns = 1, .subjects = "jobs.>"};
+    pass_with_clients(10);
+    world.is_alive[1] = world.is_alive[2] = false;
+    streams[ORIGIN].leader = streams[EXTRA].leader = -1;
+    pass_with_clients(30);
+    post_move("evacuate", 10, "rg1", "rg2", ACT_RUNNING);
+    promote_mirror(2);
+    streams[ORIGIN].servers = 0;
+    reclaim_name(2);
+    streams[RECLAIMED].consumer = "billing";
+    streams[RECLAIMED].has_pull_request = true;
+    post_move("evacuate", 10, "rg1", "rg2", ACT_DONE);
+    pass_with_clients(60);
+    assert_int_equal(view_still_down(world.model, NULL), 1);
+    assert_int_equal(applications_stage(), STAGE_PARTIAL);
+
+    /* While the last server is silent too, nothing is known of the stream. */
+    world.is_alive[0] = false;
+    pass_with_clients(6);
+    assert_false(applications().is_working);
+
+    int64_t elected_at_ns = world.at_ns;
+    world.is_alive[0] = world.is_alive[1] = true;
+    streams[EXTRA].leader = 0;
+    pass_with_clients(10);
+    assert_working_since(elected_at_ns);
 }
 
 static void a_mirror_is_known_by_the_name_that_farshore_gives_it(void **state)
@@ -120,6 +164,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(the_applications_do_not_work_while_a_stream_is_down),
+        TEST(a_stream_without_a_leader_in_an_evacuated_region_is_down),
         TEST(a_mirror_is_known_by_the_name_that_farshore_gives_it),
         TEST(a_mirror_of_another_name_is_handed_over_and_is_not_down),
     };
