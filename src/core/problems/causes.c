@@ -6,7 +6,6 @@
 #include <string.h>
 
 #include "core/health/judge.h"
-#include "core/health/stream_alarms.h"
 #include "farshore/base/array.h"
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/views/view_account.h"
@@ -163,7 +162,7 @@ void cause_find_consumers(struct problem_search *search, enum reader_trouble tro
                                            const struct reader_trouble_view *reader))
 {
     const struct model *model = search->model;
-    uint32_t count = alarms_is_run_active(model) ? 0 : model->consumer_count;
+    uint32_t count = problem_waits_for_run(search) ? 0 : model->consumer_count;
     for (uint32_t i = 0; i < count; i++) {
         const struct reader_trouble_view reader = view_consumer_trouble(model, i);
         const struct stream_row *stream = &model->streams[model->consumers[i].stream];

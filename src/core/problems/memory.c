@@ -89,15 +89,16 @@ static void log_starts(struct model *model, struct problem_list *list)
     view_problems(model, list);
     for (const struct problem *one = list->at; one < list->at + list->count; one++) {
         struct problem_row *row = problems_row(model, one);
-        if (row != NULL && one->hidden_by == NULL && is_due_for_log(model, row)) {
+        if (row != NULL && one->hidden_by == NULL && !one->is_clearing &&
+            is_due_for_log(model, row)) {
             row->is_logged = true;
             CHANGE(model, one->severity, one->text);
         }
     }
 }
 
-/* False once the problem has ended. */
-static bool follow(struct model *model, struct problem_row *row)
+/* False once the problem has ended. One that could only not be seen for a while has not returned. */
+static bool follow(struct model *model, const struct problem_list *found, struct problem_row *row)
 {
     const struct problem_kind *kind = row->last.kind;
     if (kind == NULL) {
@@ -105,7 +106,7 @@ static bool follow(struct model *model, struct problem_row *row)
     }
     bool is_there = row->is_found || problem_row_is_shared(model, row);
     row->last.returns += is_there && !row->was_there ? 1 : 0;
-    row->was_there = is_there;
+    row->was_there = is_there || (row->was_there && problems_are_in_doubt(found, kind));
     if (is_there) {
         row->seen_mono_ns = model->mono_ns;
         return true;
@@ -143,7 +144,7 @@ void problems_sweep(struct model *model)
     }
     uint32_t kept = 0;
     for (uint32_t i = 0; i < model->problem_count; i++) {
-        if (follow(model, &model->problems[i])) {
+        if (follow(model, &found, &model->problems[i])) {
             model->problems[kept++] = model->problems[i];
         }
     }

@@ -3,14 +3,13 @@
  */
 #include "causes.h"
 #include "core/health/sourcing/sourcing.h"
-#include "core/health/stream_alarms.h"
 #include "farshore/core/views/view_sourcing.h"
 
 #define STALLED_NS (15 * NS_PER_S) /* a source reconnects by itself after a change of leader */
 
 static void find(const struct model *model, struct problem_search *search)
 {
-    size_t count = alarms_is_run_active(model) ? 0 : view_sources(model);
+    size_t count = problem_waits_for_run(search) ? 0 : view_sources(model);
     for (size_t i = 0; i < count; i++) {
         const struct sourcing_row *row = &model->sourcing.rows[i];
         const struct stream_row *stream =

@@ -3,7 +3,6 @@
  */
 #include "causes.h"
 #include "core/health/judge.h"
-#include "core/health/stream_alarms.h"
 #include "core/health/stream_quorum.h"
 
 static void describe(const struct model *model, struct stream_set set, struct problem *problem)
@@ -43,13 +42,18 @@ static void describe(const struct model *model, struct stream_set set, struct pr
 static void find(const struct model *model, struct problem_search *search)
 {
     struct stream_set sets[CONTACT_REGIONS] = {0};
-    uint32_t count = alarms_is_run_active(model) ? 0 : model->stream_count;
+    uint32_t count = problem_waits_for_run(search) ? 0 : model->stream_count;
     for (uint32_t i = 0; i < count; i++) {
         const struct stream_row *row = &model->streams[i];
-        if (row->account != NULL && row->mirror == ROW_NONE && row->region < CONTACT_REGIONS &&
-            (!stream_has_leader(model, row) || stream_is_led_alone(model, row)) &&
-            view_stream_writes(model, i).state == WRITES_NO_LEADER) {
+        if (row->account == NULL || row->mirror != ROW_NONE || row->region >= CONTACT_REGIONS ||
+            (stream_has_leader(model, row) && !stream_is_led_alone(model, row))) {
+            continue;
+        }
+        enum stream_writes state = view_stream_writes(model, i).state;
+        if (state == WRITES_NO_LEADER) {
             stream_set_add(&sets[row->region], row);
+        } else if (state == WRITES_UNKNOWN) {
+            problem_doubt(search); /* a server that has just started has not listed its streams */
         }
     }
     for (uint32_t region = 0; region < CONTACT_REGIONS; region++) {

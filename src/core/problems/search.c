@@ -5,6 +5,7 @@
 
 #include <stdarg.h>
 
+#include "core/health/stream_alarms.h"
 #include "farshore/base/array.h"
 
 const struct problem_kind *const problem_kinds[] = {
@@ -90,6 +91,15 @@ struct problem *problem_add(struct problem_search *search, enum severity severit
 void problem_doubt(struct problem_search *search)
 {
     search->list->in_doubt |= problem_kind_bit(search->kind);
+}
+
+bool problem_waits_for_run(struct problem_search *search)
+{
+    bool is_active = alarms_is_run_active(search->model);
+    if (is_active) {
+        problem_doubt(search);
+    }
+    return is_active;
 }
 
 const struct alarms_view *problem_alarms(struct problem_search *search)

@@ -35,6 +35,9 @@ struct problem *problem_add(struct problem_search *search, enum severity severit
 /* The running kind cannot tell whether it has a problem: see problems_are_in_doubt(). */
 void problem_doubt(struct problem_search *search);
 
+/* True while a run is active, which changes leaders and consumers. The running kind is then in doubt. */
+bool problem_waits_for_run(struct problem_search *search);
+
 /* view_alarms(), which is read once for all kinds. */
 const struct alarms_view *problem_alarms(struct problem_search *search);
 

@@ -8,6 +8,7 @@
 #include <string.h>
 
 #include "core/util/line.h"
+#include "farshore/core/model/log_parts.h"
 #include "farshore/core/util/wide.h"
 #include "memory.h"
 #include "search.h"
@@ -25,6 +26,20 @@ static bool is_listed(const struct problem_list *list, const struct problem *pro
     return false;
 }
 
+/* A problem that is gone hurts no application and needs no remedy, but a failover might still meet it. */
+static void make_past(struct problem *problem, int64_t gone_ns)
+{
+    const struct problem last = *problem;
+    char age[DURATION_TEXT_BYTES];
+    (void)duration_print_age(age, gone_ns);
+    problem->severity = last.severity > SEV_WARN ? SEV_WARN : last.severity;
+    problem->harms &= HARMS_PROTECTION;
+    problem->is_outage = problem->is_total = false;
+    problem->cause[0] = problem->hurts[0] = problem->remedy[0] = '\0';
+    PROBLEM_PRINT(problem->title, "ended %s ago " PROBLEM_COMES_AND_GOES ": %s", age, last.text);
+    PROBLEM_PRINT(problem->brief, LOG_ENDED "%s", last.brief);
+}
+
 static void add_remembered(const struct model *model, struct problem_list *list)
 {
     struct problem spare;
@@ -40,8 +55,7 @@ static void add_remembered(const struct model *model, struct problem_list *list)
         problem.is_clearing = !is_found && !problem.is_shared;
         problem.for_ns = 0;
         if (problem.is_clearing) {
-            problem.severity = problem.severity > SEV_WARN ? SEV_WARN : problem.severity;
-            problem.is_outage = problem.is_total = false;
+            make_past(&problem, model_age(model, row->seen_mono_ns));
         }
         if (!problem.is_clearing || !problem.kind->ends_at_once) {
             (void)problems_append(list, &problem, &spare);
@@ -185,9 +199,7 @@ const struct problem *problems_find(const struct problem_list *list,
 
 void problem_print_title(const struct problem *problem, char out[PROBLEM_TEXT_BYTES])
 {
-    problem_print(out, PROBLEM_TEXT_BYTES, "%s%s",
-                  problem->title[0] != '\0' ? problem->title : problem->text,
-                  problem->is_clearing ? " " PROBLEM_COMES_AND_GOES : "");
+    text_copy(out, PROBLEM_TEXT_BYTES, problem->title[0] != '\0' ? problem->title : problem->text);
 }
 
 static void add_sentence(char *out, size_t out_bytes, const char *text)

@@ -86,20 +86,20 @@ static void metrics_problems(const struct status_input *in, struct strbuf *out)
 
 void status_raise_problem(struct judgement *out, const struct problem *problem)
 {
-    const char *note = problem->is_clearing ? PROBLEM_COMES_AND_GOES : "";
+    const char *text = problem->is_clearing ? problem->title : problem->text;
     bool is_event = problem->severity == SEV_CRIT ||
                     (problem->harms & (HARMS_SERVICE | HARMS_APPLICATION)) != 0;
     if (problem->is_accepted) {
         return;
     }
     if (problem->severity == SEV_UNKNOWN) {
-        status_raise(out, STATUS_UNKNOWN, problem->text, note);
+        status_raise(out, STATUS_UNKNOWN, text, "");
     } else if (problem_pages(problem)) {
-        status_raise(out, STATUS_CRITICAL, problem->text, note);
+        status_raise(out, STATUS_CRITICAL, text, "");
     } else if (is_event) {
-        status_raise_event(out, problem->text, note);
+        status_raise_event(out, text, "");
     } else {
-        status_raise(out, STATUS_WARNING, problem->text, note);
+        status_raise(out, STATUS_WARNING, text, "");
     }
 }
 

@@ -190,7 +190,8 @@ static void problems_detail(const struct screen *screen, const struct ui_identit
     }
     const struct problem *problem = listed.at[at];
     detail_state(detail, problem->severity, problem->state, problem->for_ns, problem->since_at_ns);
-    detail_wrapped(detail, "problem", ROLE_TEXT, problem->text);
+    detail_wrapped(detail, "problem", ROLE_TEXT,
+                   problem->is_clearing ? problem->title : problem->text);
     detail_wrapped(detail, "cause", ROLE_TEXT, problem->cause);
     detail_wrapped(detail, "effect", ROLE_TEXT, problem->hurts);
     detail_text(detail, "moving helps",

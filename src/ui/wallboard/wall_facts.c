@@ -127,7 +127,8 @@ bool wall_cannot_read_observer(const struct wall_facts *facts)
 static const struct problem *find_other_problem(const struct problem_list *list)
 {
     for (const struct problem *one = list->at; one < list->at + list->shown; one++) {
-        if ((one->harms & (HARMS_APPLICATION | HARMS_SERVICE)) == HARMS_APPLICATION) {
+        if ((one->harms & (HARMS_APPLICATION | HARMS_SERVICE)) == HARMS_APPLICATION ||
+            (one->is_clearing && one->harms == 0)) {
             return one;
         }
     }
@@ -146,7 +147,8 @@ void wall_notice_read(const struct wall *wall, struct wall_text *out)
         wall_text_add(out, ROLE_WARN, 0,
                       "No observer seen: the outage may be older than shown. Check a console.");
     } else if (facts->has_data && problem != NULL) {
-        wall_text_add(out, role_of_severity(problem->severity), 0, "%s", problem->text);
+        wall_text_add(out, role_of_severity(problem->severity), 0, "%s",
+                      problem->is_clearing ? problem->title : problem->text);
         if (problem->title[0] != '\0') {
             wall_text_brief(out, "%s", problem->title);
         }

@@ -40,6 +40,7 @@ static struct {
     uint32_t harms;
     int64_t after_mono_ns;             /* so that a replay finds nothing before it */
     const struct problem_kind *effect; /* a second, critical problem; NULL none */
+    const char *advice;                /* as its effect and its remedy */
 } raised;
 
 void __wrap_problems_search(const struct model *model, bool is_instant_only,
@@ -58,6 +59,8 @@ void __wrap_problems_search(const struct model *model, bool is_instant_only,
     problem->harms = raised.harms;
     PROBLEM_PRINT(problem->text, TEXT);
     PROBLEM_PRINT(problem->brief, BRIEF);
+    PROBLEM_PRINT(problem->hurts, "%s", raised.advice);
+    PROBLEM_PRINT(problem->remedy, "%s", raised.advice);
     if (raised.effect != NULL) {
         problem->is_outage = true;
         PROBLEM_PRINT(problem->region, "rg2");
@@ -70,6 +73,7 @@ static void begin(const char *accepted)
 {
     raised.kind = raised.effect = NULL;
     raised.after_mono_ns = 0;
+    raised.advice = "";
     world_init(&world, 3);
     world_start(&world);
     world_put(&world, (struct event){.type = EVT_SETTINGS,
@@ -421,6 +425,33 @@ static void a_problem_that_comes_and_goes_is_one_until_it_has_cleared(void **sta
     world_destroy(&world);
 }
 
+static void expect_only_history(const char *output)
+{
+    expect_text(output, "ended 4s ago (comes and goes): " TEXT);
+    assert_null(strstr(text.text, raised.advice));
+    assert_null(strstr(text.text, "Applications are served, but"));
+}
+
+static void a_problem_that_is_held_after_its_end_claims_no_harm(void **state)
+{
+    (void)state;
+    begin(NULL);
+    raised.advice = "Start rg1-n2";
+    for (int i = 0; i < 3; i++) {
+        raise_problem(&problem_stream_leaderless, SEV_CRIT, HARMS_SERVICE);
+        raise_problem(NULL, SEV_OK, 0);
+    }
+    raised.kind = &problem_stream_leaderless; /* for the message of a failure; no time passes */
+    draw(false);
+    expect_only_history("the console");
+    draw(true);
+    expect_only_history("the wallboard");
+    strbuf_reset(&text);
+    status_text(world.model, NS_PER_MINUTE, NULL, true, &text);
+    expect_only_history("status");
+    world_destroy(&world);
+}
+
 static void put_harm(void *context, const struct event *event)
 {
     *(int64_t *)context = event->u.harm.age_ns;
@@ -514,6 +545,7 @@ int main(void)
         cmocka_unit_test(the_manual_lists_every_kind),
         cmocka_unit_test(each_sign_of_the_wallboard_follows_only_its_harm),
         cmocka_unit_test(a_problem_that_comes_and_goes_is_one_until_it_has_cleared),
+        cmocka_unit_test(a_problem_that_is_held_after_its_end_claims_no_harm),
         cmocka_unit_test(a_failure_starts_with_its_warning_unless_that_is_old),
         cmocka_unit_test(only_a_warning_can_be_accepted_and_only_by_its_name),
         cmocka_unit_test(a_dead_standby_hides_only_what_harms_the_protection),

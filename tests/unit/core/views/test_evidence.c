@@ -326,6 +326,32 @@ static void a_stream_without_a_leader_is_a_problem_after_an_election(void **stat
     assert_non_null(strstr(shown("stream-leaderless")->cause, "1/3 servers respond"));
 }
 
+static void run_nudge(unsigned number)
+{
+    char id[64];
+    (void)snprintf(id, sizeof(id), "20261123T03124%uZ-nudge-9f3a", number);
+    struct event run = {.type = EVT_RUN,
+                        .u.run = {.run = id, .verb = "nudge", .state = ACT_RUNNING}};
+    world_post(&world, &run);
+    pass(2);
+    run.u.run.state = ACT_STOPPED;
+    world_post(&world, &run);
+    pass(2);
+}
+
+static void an_outage_does_not_come_and_go_with_the_runs_that_hide_it(void **state)
+{
+    (void)state;
+    now.stream.is_leader = false;
+    pass(22);
+    run_nudge(1);
+    run_nudge(2);
+    assert_int_equal(shown("stream-leaderless")->returns, 0);
+    now.stream.is_leader = true;
+    pass(2);
+    assert_null(shown("stream-leaderless"));
+}
+
 static void no_application_is_served_only_if_no_stream_has_a_leader(void **state)
 {
     struct event other = world_stream("APP", "INVOICES", 0, 100);
@@ -682,6 +708,7 @@ int main(void)
         ONE(full_servers_are_critical_once_they_cost_a_stream_its_quorum),
         ONE(an_account_expires_by_its_newest_jwt),
         ONE(a_stream_without_a_leader_is_a_problem_after_an_election),
+        ONE(an_outage_does_not_come_and_go_with_the_runs_that_hide_it),
         ONE(no_application_is_served_only_if_no_stream_has_a_leader),
         ONE(a_restarted_replica_without_its_raft_group_is_no_leader),
         ONE(a_replica_with_unnamed_peers_lacks_the_dead_servers_of_its_region),
