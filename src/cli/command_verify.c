@@ -63,8 +63,12 @@ static void print_counts(const struct recording_report *report)
     time_print_iso(when, report->last_at_ns);
     printf("  to         %s\n", when);
     number_print_bytes(first, (int64_t)report->bytes);
-    printf("  size       %s; %s bytes in a truncated frame\n", first,
-           count_text(second, report->torn_bytes));
+    if (report->torn_bytes > 0) {
+        printf("  size       %s; %s bytes in a truncated frame\n", first,
+               count_text(second, report->torn_bytes));
+    } else {
+        printf("  size       %s\n", first);
+    }
     if (report->last_sha256[0] != '\0') {
         printf("  last hash  %s\n", report->last_sha256);
     }

@@ -137,6 +137,7 @@ class Words(unittest.TestCase):
             done = run("verify", os.path.join(seeds, seed))
             self.assertEqual(done.returncode, code, seed)
             self.assertIn(words, done.stdout)
+            self.assertNotIn(" 0 bytes in a truncated frame", done.stdout)
         self.assertEqual(run("verify").returncode, 64)
         self.assertEqual(run("verify", "/nonexistent").returncode, 3)
         done = run("verify", os.path.join(seeds, "session"), os.path.join(seeds, "flipped"))

@@ -332,8 +332,7 @@ static void put_gated_procedure(const struct return_view *view, struct strbuf *o
         return_has_exports(view)
             ? "3. Run `farshore plan reconcile`. The run fetches the messages from the watchers.\n"
               "   On a server without one, run `farshore gate export`, and add the file with\n"
-              "   --import, as the commands below do for $unwatched. An encrypted store needs its "
-              "key.\n"
+              "   --import. An encrypted store needs its key.\n"
             : "3. Run `farshore plan reconcile`.\n");
 }
 

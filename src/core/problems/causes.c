@@ -170,6 +170,7 @@ void cause_find_consumers(struct problem_search *search, enum reader_trouble tro
             struct problem *problem =
                 cause_add_of_stream(search, SEV_WARN, stream, reader.consumer);
             problem->for_ns = reader.for_ns;
+            PROBLEM_PRINT(problem->brief, "%s: consumer %s", problem->state, reader.consumer);
             describe(problem, stream, &reader);
         }
     }

@@ -8,11 +8,11 @@ static void describe(struct problem *problem, const struct stream_row *stream,
 {
     PROBLEM_PRINT(problem->text, "consumer %s of %s has no leader", reader->consumer,
                   stream->stream);
-    PROBLEM_PRINT(problem->hurts, "The clients of %s get no messages", reader->consumer);
-    PROBLEM_PRINT(
-        problem->remedy,
-        "Check that the servers of %s run and have routes to each other, and read their logs",
-        reader->consumer);
+    PROBLEM_PRINT(problem->hurts, "The clients of consumer %s get no messages", reader->consumer);
+    PROBLEM_PRINT(problem->remedy,
+                  "Check that the servers of consumer %s run and have routes to each other, and "
+                  "read their logs",
+                  reader->consumer);
 }
 
 static void find(const struct model *model, struct problem_search *search)

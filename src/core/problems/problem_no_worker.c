@@ -12,7 +12,7 @@ static void describe(struct problem *problem, const struct stream_row *stream,
                   CLOCK_TEXT(reader->for_ns));
     PROBLEM_PRINT(problem->hurts, "%s messages are waiting", COUNT_TEXT(reader->count));
     PROBLEM_PRINT(problem->remedy,
-                  "Start the workers of %s, or delete that consumer if it is no longer used",
+                  "Start the workers of consumer %s, or delete it if it is no longer used",
                   reader->consumer);
 }
 

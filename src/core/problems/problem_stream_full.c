@@ -22,16 +22,21 @@ static void describe(const struct model *model, uint32_t index, struct problem *
     problem->is_total = cause_stops_all_writes(model);
     if (!row->traits.drops_consumed || reader.trouble == READER_OK) {
         PROBLEM_PRINT(problem->cause, "It has reached its %s, and has discard: new", limit);
-        cause_print_raise(problem, row, limit);
+        if (row->traits.drops_consumed) {
+            PROBLEM_PRINT(problem->remedy, "Start more workers for the queue %s, or raise its %s",
+                          row->stream, limit);
+        } else {
+            cause_print_raise(problem, row, limit);
+        }
         return;
     }
     const char *trouble = reader.trouble == READER_NO_WORKER   ? "has no worker"
                           : reader.trouble == READER_NO_LEADER ? "has no leader"
                                                                : "does not keep up";
-    PROBLEM_PRINT(problem->title, "%s; %s %s", problem->text, reader.consumer, trouble);
+    PROBLEM_PRINT(problem->title, "%s; consumer %s %s", problem->text, reader.consumer, trouble);
     PROBLEM_PRINT(problem->cause, "Its consumer %s %s", reader.consumer, trouble);
-    PROBLEM_PRINT(problem->remedy, "Start workers for %s, or raise %s of %s", reader.consumer,
-                  limit, row->stream);
+    PROBLEM_PRINT(problem->remedy, "Start workers for consumer %s, or raise %s of %s",
+                  reader.consumer, limit, row->stream);
 }
 
 static void find(const struct model *model, struct problem_search *search)

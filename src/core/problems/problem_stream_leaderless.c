@@ -13,9 +13,11 @@ static void describe(const struct model *model, struct stream_set set, struct pr
     PROBLEM_PRINT(problem->region, "%s", problem->subject);
     if (set.count == 1) {
         PROBLEM_PRINT(problem->text, "stream %s in %s has no leader", row->stream, problem->region);
+        PROBLEM_PRINT(problem->brief, "%s: stream %s", problem->state, row->stream);
     } else {
         PROBLEM_PRINT(problem->text, "%s streams in %s have no leader", COUNT_TEXT(set.count),
                       problem->region);
+        PROBLEM_PRINT(problem->brief, "%s: %s streams", problem->state, COUNT_TEXT(set.count));
     }
     cause_print_hurt(problem, set, "accepts no writes", "accept no writes");
     problem->is_total = cause_stops_all_writes(model);

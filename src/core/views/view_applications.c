@@ -169,6 +169,14 @@ static void add_share(char *out, const struct application_counts *counts, const 
     ADD(" ", noun, counts->before == 1 ? "" : "s");
 }
 
+static void add_stayed(char *out, uint32_t count, const char *noun, const char *region)
+{
+    if (count > 0) {
+        add_count(out, "; ", count, " ");
+        ADD(noun, count == 1 ? " works" : "s work", " through ", region);
+    }
+}
+
 static void add_edges(char *out, const struct applications_view *view)
 {
     if (view->edges.before > 0) {
@@ -230,9 +238,11 @@ static enum severity print_comparison(const struct model *model, int64_t names, 
     if (consumers->is_known) {
         add_share(out, consumers, "consumer");
     }
-    if (clients->is_known && (clients->before > 0 || !consumers->is_known)) {
+    struct application_counts moving = *clients; /* one that stayed has nothing to come back from */
+    moving.before -= moving.excused;
+    if (clients->is_known && (moving.before > 0 || !consumers->is_known)) {
         ADD(consumers->is_known ? " and " : "");
-        add_share(out, clients, "client");
+        add_share(out, &moving, "client");
     }
     ADD(" back in ", view.to);
     add_edges(out, &view);
@@ -243,8 +253,8 @@ static enum severity print_comparison(const struct model *model, int64_t names, 
               " unknown");
     add_count(out, "; ", clients->fewer, " with fewer connections");
     add_count(out, "; ", consumers->fewer, " with fewer ordered consumers");
-    add_count(out, "; ", (int64_t)clients->excused + view.edges.excused, " still connected to ");
-    ADD(clients->excused + view.edges.excused > 0 ? view.from : "");
+    add_stayed(out, clients->excused, "client", view.from);
+    add_stayed(out, view.edges.excused, "edge", view.from);
     add_count(out, "; ", consumers->excused, " without messages to pull");
     ADD(!consumers->is_known    ? "; consumers are unknown"
         : !clients->is_known    ? "; clients are unknown"

@@ -147,7 +147,8 @@ static void problems_draw(const struct screen *screen, const struct area *area)
         line_tally(&line, ROLE_TEXT, listed.count);
     }
     key_label(screen, ACTION_DETAIL, "what to do", hint, sizeof(hint));
-    header_end(&line, screen->state->focus == PANEL_PROBLEMS ? hint : "");
+    bool has_keys = screen->state->focus == PANEL_PROBLEMS && !screen->state->has_detail;
+    header_end(&line, has_keys ? hint : "");
     int y = 1;
     for (size_t i = first; i < first + shown; i++) {
         int rows = spare > 0 && needs_two_rows(listed.at[i], area) ? 2 : 1;

@@ -27,6 +27,18 @@ enum part {
     PARTS
 };
 
+/* Is the text's last clause a label, such as "write probes", which means nothing without its value? */
+static bool ends_in_label(const char *text, char mark)
+{
+    const char *clause = strrchr(text, ';');
+    int blanks = 0;
+
+    for (const char *at = clause; at != NULL && *at != '\0'; at++) {
+        blanks += *at == ' ' ? 1 : 0;
+    }
+    return mark == ':' && clause != NULL && blanks <= 2;
+}
+
 /* Drop whole clauses from the end until the text fits. It stays as it is if little would be left. */
 static void drop_clauses(char *text, int cols, bool is_ascii)
 {
@@ -37,6 +49,9 @@ static void drop_clauses(char *text, int cols, bool is_ascii)
         if ((strchr(":,;", part[at - 1]) != NULL && part[at] == ' ') ||
             (part[at - 1] == ' ' && part[at] == '(')) {
             part[at - 1] = '\0';
+            if (ends_in_label(part, text[at - 1])) {
+                *strrchr(part, ';') = '\0';
+            }
         }
     }
     int left = grid_text_cols(part, is_ascii);

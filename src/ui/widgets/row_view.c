@@ -216,7 +216,7 @@ static void print_all(int64_t msgs, const struct loss_form *form, char *out, siz
 
     (void)print_number(count, msgs, form->is_short);
     if (msgs <= 0) {
-        text_copy(out, out_bytes, msgs == 0 ? "the empty stream" : "all messages");
+        text_copy(out, out_bytes, msgs == 0 ? "no messages" : "all messages");
     } else if (msgs == 1) {
         text_copy(out, out_bytes, "its only message");
     } else {

@@ -235,6 +235,15 @@ static void put_flaps(const struct model *model, struct region_row *row)
     put_lag(row, judge_flap_window_ns(model));
 }
 
+/* A reason that has filled its buffer was cut at any byte. */
+static void drop_cut_clause(struct region_row *row)
+{
+    char *last = strrchr(row->reason, ';');
+    if (last != NULL && strlen(row->reason) == sizeof(row->reason) - 1) {
+        *last = '\0';
+    }
+}
+
 void reason_build(struct model *model, uint32_t region, const struct witness *witnesses,
                   size_t count)
 {
@@ -284,4 +293,5 @@ void reason_build(struct model *model, uint32_t region, const struct witness *wi
     case VERDICT_RETIRED:
         break;
     }
+    drop_cut_clause(row);
 }

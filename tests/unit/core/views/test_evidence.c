@@ -324,6 +324,33 @@ static void a_stream_without_a_leader_is_a_problem_after_an_election(void **stat
     world.is_alive[1] = world.is_alive[2] = false;
     pass(5);
     assert_non_null(strstr(shown("stream-leaderless")->cause, "1/3 servers respond"));
+    assert_string_equal(shown("stream-leaderless")->brief, "NO LEADER: stream ORDERS");
+}
+
+static void a_reason_that_is_too_long_ends_with_a_whole_clause(void **state)
+{
+    struct region_view region;
+    struct event copy = world_stream("APP", "ORDERS_MIRROR", 3, 100);
+    struct event mirror = world_mirror("APP", "ORDERS_MIRROR", "ORDERS", 0);
+    struct event write = {.type = EVT_WRITE,
+                          .u.write = {.via = "rg1",
+                                      .subject = "orders.farshore-probe",
+                                      .result = WRITE_TAKEN,
+                                      .stream = "ORDERS"}};
+    (void)state;
+    world_post(&world, &copy);
+    world_post(&world, &mirror);
+    world_post(&world, &write);
+    world.is_alive[1] = world.is_alive[2] = false;
+    write.u.write.result = WRITE_ERROR;
+    write.u.write.stream = NULL;
+    for (int i = 0; i < 10; i++) {
+        world_post(&world, &write);
+        pass(1);
+    }
+    view_region(world.model, 0, &region);
+    assert_string_equal(region.reason, "1/3 servers respond; R3 streams have no quorum: rg1-n2, "
+                                       "rg1-n3 not responding; write probes: 0/1 accept writes");
 }
 
 static void run_nudge(unsigned number)
@@ -441,7 +468,9 @@ static void a_consumer_without_a_leader_has_no_count(void **state)
     view_consumer(world.model, 0, &view);
     assert_int_equal(view.state, CONSUMER_NO_LEADER);
     assert_int_equal(view.pending.trust, TRUST_UNKNOWN);
-    expect("consumer-leaderless", SEV_WARN, "consumer mailer of ORDERS has no leader");
+    assert_string_equal(
+        expect("consumer-leaderless", SEV_WARN, "consumer mailer of ORDERS has no leader")->brief,
+        "NO LEADER: consumer mailer");
 }
 
 /* For so long, the first `count` servers take 2 s to reply. */
@@ -585,7 +614,20 @@ static void a_backlog_without_a_worker_explains_its_full_queue(void **state)
     now.stream.msgs = 200;
     pass(5);
     assert_string_equal(shown("stream-full")->cause, "Its consumer mailer has no worker");
+    assert_string_equal(shown("stream-full")->remedy,
+                        "Start workers for consumer mailer, or raise max_msgs of ORDERS");
     assert_null(shown("no-worker"));
+}
+
+/* One sample, as `status` takes it, cannot show that the workers are missing. */
+static void a_full_queue_needs_workers_before_that_is_seen(void **state)
+{
+    (void)state;
+    now.settings = ",\"retention\":\"workqueue\",\"discard\":\"new\",\"max_msgs\":200";
+    now.stream.msgs = 200;
+    pass(5);
+    assert_string_equal(shown("stream-full")->remedy,
+                        "Start more workers for the queue ORDERS, or raise its max_msgs");
 }
 
 static void a_worker_with_a_long_job_and_a_paused_consumer_are_not_missed(void **state)
@@ -709,6 +751,7 @@ int main(void)
         ONE(an_account_expires_by_its_newest_jwt),
         ONE(a_stream_without_a_leader_is_a_problem_after_an_election),
         ONE(an_outage_does_not_come_and_go_with_the_runs_that_hide_it),
+        ONE(a_reason_that_is_too_long_ends_with_a_whole_clause),
         ONE(no_application_is_served_only_if_no_stream_has_a_leader),
         ONE(a_restarted_replica_without_its_raft_group_is_no_leader),
         ONE(a_replica_with_unnamed_peers_lacks_the_dead_servers_of_its_region),
@@ -723,6 +766,7 @@ int main(void)
         ONE(a_disabled_server_is_called_removed_only_if_the_meta_group_lacks_it),
         ONE(a_stalled_source_quotes_the_server),
         ONE(a_backlog_without_a_worker_explains_its_full_queue),
+        ONE(a_full_queue_needs_workers_before_that_is_seen),
         ONE(a_worker_with_a_long_job_and_a_paused_consumer_are_not_missed),
         ONE(messages_that_a_limit_removes_unread_are_counted),
         ONE(what_a_filter_skips_is_not_discarded),

@@ -266,6 +266,7 @@ static void a_full_account_leaves_no_row_ok_and_its_popup_says_what_to_do(void *
     assert_null(strstr(shown, "all OK"));
     show(120, 36, "\t\t\r");
     EXPECT("problem account APP is full", "moving helps no", "what to do");
+    assert_null(strstr(shown, "[:detail]"));
 }
 
 static void small_screens_say_who_is_hurt_and_that_moving_will_not_help(void **state)
@@ -317,6 +318,27 @@ static void the_writes_of_a_dead_region_are_down_only_after_its_verdict(void **s
     EXPECT("rg1 is DOWN", "CLICKS DOWN");
 }
 
+static void an_empty_stream_without_a_mirror_has_no_messages_at_risk(void **state)
+{
+    (void)state;
+    begin_shop(0);
+    world_put(&world, (struct event){.type = EVT_STREAM,
+                                     .u.stream = {.server = "rg1-n1",
+                                                  .cluster = "rg1",
+                                                  .account = "APP",
+                                                  .stream = "JOBS",
+                                                  .is_leader = true}});
+    world_put(&world, (struct event){.type = EVT_STREAM_CONFIG,
+                                     .u.stream_config = {.server = "rg1-n1",
+                                                         .cluster = "rg1",
+                                                         .account = "APP",
+                                                         .stream = "JOBS",
+                                                         .subjects = "jobs.>",
+                                                         .raw = "{\"name\":\"JOBS\"}"}});
+    show(120, 36, "");
+    EXPECT("JOBS", "no messages");
+}
+
 static void a_fenced_stream_is_not_ok(void **state)
 {
     (void)state;
@@ -338,6 +360,7 @@ int main(void)
         TEST(small_screens_say_who_is_hurt_and_that_moving_will_not_help),
         TEST(an_incident_that_is_over_gives_way_to_a_new_problem),
         TEST(the_writes_of_a_dead_region_are_down_only_after_its_verdict),
+        TEST(an_empty_stream_without_a_mirror_has_no_messages_at_risk),
         TEST(a_fenced_stream_is_not_ok),
     };
 

@@ -345,6 +345,8 @@ static void a_step_that_is_cut_short_keeps_its_key_and_the_first_thing_to_do(voi
     step->kind = STEP_WAIT;
     (void)strcpy(step->text, "wait: rg1 is silent, but too few signals confirm it");
     assert_non_null(strstr(next_line(&views.top, 40), "NEXT  wait: rg1 is silent"));
+    (void)strcpy(step->text, "repair rg1: 1/3 servers respond; write probes: 0/4 accept writes");
+    assert_non_null(strstr(next_line(&views.top, 60), "NEXT  repair rg1: 1/3 servers respond  "));
 }
 
 static void who_disagrees_stays_when_rows_are_few(void **state)

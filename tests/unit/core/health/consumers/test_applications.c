@@ -292,8 +292,8 @@ static void a_switchover_and_a_failback_each_have_their_own_baseline(void **stat
 {
     (void)state;
     move_live("switchover", 10, RG2, 3);
-    assert_text(SEV_WARN, "0 of 1 consumer and 0 of 2 clients back in rg2; missing: "
-                          "ORDERS/billing; 2 still connected to rg1");
+    assert_text(SEV_WARN, "0 of 1 consumer back in rg2; missing: ORDERS/billing; "
+                          "2 clients work through rg1");
     streams[ORIGIN].has_pull_request = true;
     clients[API] = (struct named_clients){.name = "orders-api", .counts = {0, 3}};
     pass_with_clients(4);
