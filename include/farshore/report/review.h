@@ -92,7 +92,9 @@ struct review_problem {
 /* A server that was down, or had shut down, during an incident. */
 struct review_server {
     char *name;
-    struct instant last_reply;
+    struct instant last_reply; /* before its first outage */
+    struct instant back;       /* after its last outage; unset while it is down */
+    uint32_t outages;
 };
 
 /* The streams that a failover left behind, while they were down. */
@@ -107,6 +109,7 @@ struct review_region {
     char *name;
     enum region_role role;
     enum verdict worst;
+    enum verdict lasting; /* the worst that was more than brief, if any was; names the incident */
     bool is_older;        /* never seen alive: `life` is unset */
     struct instant life;  /* last sign of life before `worst` */
     struct instant unhealthy, worst_at, down, well; /* first occurrence; for `well`, the last */

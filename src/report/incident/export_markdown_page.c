@@ -87,7 +87,7 @@ static void put_region(const struct review *review, const struct review_incident
     strbuf_put(out, "Region ");
     markdown_code(out, region->name);
     strbuf_printf(out, " (%s) was %s", name_of(&names_region_role, region->role),
-                  name_of(&names_verdict, region->worst));
+                  name_of(&names_verdict, region->lasting));
     if (failover != NULL) {
         /* A failover may finish an evacuation whose region has died. */
         bool is_evacuated =
@@ -112,9 +112,16 @@ static void put_servers(const struct review_incident *incident, struct strbuf *o
                         : count == 1 ? " This server was down: "
                                      : " These servers were down: ");
         markdown_code(out, server->name != NULL ? server->name : "?");
+        if (server->outages > 1) {
+            strbuf_printf(out, " %u times", server->outages);
+        }
         if (is_set(server->last_reply)) {
             strbuf_put(out, " from ");
             markdown_clock(out, server->last_reply);
+        }
+        if (is_set(server->back)) {
+            strbuf_put(out, is_set(server->last_reply) ? " to " : " until ");
+            markdown_clock(out, server->back);
         }
     }
     if (count > SERVERS_NAMED) {

@@ -44,7 +44,7 @@ static void copy_name(char out[LISTED_NAME_BYTES], const char *name)
 static bool may_overlap_others(const struct review_incident *incident,
                                const struct listed_incident *row)
 {
-    bool stays_degraded = incident->regions[incident->main].worst == VERDICT_DEGRADED &&
+    bool stays_degraded = incident->regions[incident->main].lasting == VERDICT_DEGRADED &&
                           row->end_ns - row->start_ns > INCIDENT_LASTING_NS;
     return incident->lead != NULL ? !incident->lead->is_failing : stays_degraded;
 }

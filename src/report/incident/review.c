@@ -659,9 +659,7 @@ void review_take(struct review *review, const struct model *model, const struct 
         if (watch->open != NULL) {
             follow_failures(watch, model);
             follow_degraded(review, now);
-        }
-        if (watch->open != NULL && !is_set(watch->calm)) {
-            review_take_servers(watch->open, model);
+            review_take_servers(watch, model);
         }
     }
     if (event->type == EVT_LOCK) {
@@ -817,7 +815,7 @@ void review_choose(struct review *review, int64_t at_ns)
 /* A warning ranks with DEGRADED, and failing applications above it. */
 static unsigned rank_harm(const struct review_incident *incident)
 {
-    unsigned of_region = verdict_rank(incident->regions[incident->main].worst);
+    unsigned of_region = verdict_rank(incident->regions[incident->main].lasting);
     unsigned of_problems =
         incident->problem_tally.count == 0
             ? 0

@@ -179,8 +179,8 @@ void watch_names(struct watch *watch, const struct model *model, const struct ev
  * the verdict comes from the index and the model is of a different time. */
 void review_take_region(struct watch *watch, const struct model *model, size_t index,
                         enum verdict verdict, struct instant since, bool is_reported);
-/* Note the servers that are down now. */
-void review_take_servers(struct review_incident *incident, const struct model *model);
+/* Note the servers that are down now, and those that are back, in the open incident. */
+void review_take_servers(const struct watch *watch, const struct model *model);
 /* True if the verdict implies a sign of life. */
 bool review_is_life(enum verdict verdict);
 /* Choose the worst affected region, which determines the fault time. */

@@ -130,7 +130,7 @@ static void settle_start(struct review_incident *incident)
     bool is_outage =
         incident->region_count > 0 &&
         (incident->failover != NULL ||
-         verdict_rank(incident->regions[incident->main].worst) > verdict_rank(VERDICT_DEGRADED));
+         verdict_rank(incident->regions[incident->main].lasting) > verdict_rank(VERDICT_DEGRADED));
     const struct review_problem *first =
         is_outage ? first_of_outage(incident) : first_problem(incident);
     if (first == NULL) {
@@ -200,7 +200,7 @@ void review_print_title(const struct review_incident *incident, char out[REVIEW_
     } else {
         (void)snprintf(out, REVIEW_TITLE_BYTES, "region %s %s",
                        region->name != NULL ? region->name : "?",
-                       name_of(&names_verdict, region->worst));
+                       name_of(&names_verdict, region->lasting));
         (void)text_drop_partial(out);
     }
 }

@@ -10,10 +10,12 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/health/witness.h"
+#include "farshore/core/util/wide.h"
 #include "review_impl.h"
 
 #define FAULT_EARLY_NS (2 * NS_PER_S) /* a fault may precede the last sign of life a little */
 #define FAULT_AGE_NS (60 * NS_PER_S)  /* or the verdict by this much, without silence */
+#define BRIEF_NS (10 * NS_PER_S) /* a verdict that ends sooner does not describe the incident */
 
 static struct review_region *region_row(struct review_incident *incident, const char *name)
 {
@@ -137,31 +139,46 @@ void review_take_region(struct watch *watch, const struct model *model, size_t i
     }
 }
 
-static bool has_server(const struct review_incident *incident, const char *name)
+static struct review_server *find_server(const struct review_incident *incident, const char *name)
 {
     for (size_t i = 0; i < incident->server_tally.count; i++) {
         if (text_equal(incident->servers[i].name, name)) {
-            return true;
+            return &incident->servers[i];
         }
     }
-    return false;
+    return NULL;
 }
 
-void review_take_servers(struct review_incident *incident, const struct model *model)
+static void add_server(struct review_incident *incident, const struct server_view *server,
+                       struct instant now)
 {
+    struct review_server *row =
+        tally_add(&incident->servers, &incident->server_tally, sizeof(*row), SIZE_MAX);
+    if (row != NULL) {
+        row->name = copy_text(server->name);
+        row->last_reply =
+            server->age_ns >= 0 ? instant_before(now, server->age_ns) : (struct instant){0};
+        row->outages = 1;
+    }
+}
+
+void review_take_servers(const struct watch *watch, const struct model *model)
+{
+    struct instant now = instant_of(model);
     for (size_t i = 0; i < view_servers(model); i++) {
         struct server_view server;
         view_server(model, i, &server);
-        if ((server.state != SERVER_DOWN && server.state != SERVER_GONE) ||
-            has_server(incident, server.name)) {
+        struct review_server *row = find_server(watch->open, server.name);
+        bool is_down = server.state == SERVER_DOWN || server.state == SERVER_GONE;
+        if (row != NULL && server.state == SERVER_UP && !is_set(row->back)) {
+            row->back = now;
+        } else if (!is_down || is_set(watch->calm)) {
             continue;
-        }
-        struct review_server *row =
-            tally_add(&incident->servers, &incident->server_tally, sizeof(*row), SIZE_MAX);
-        if (row != NULL) {
-            row->name = copy_text(server.name);
-            row->last_reply = server.age_ns >= 0 ? instant_before(instant_of(model), server.age_ns)
-                                                 : (struct instant){0};
+        } else if (row == NULL) {
+            add_server(watch->open, &server, now);
+        } else if (is_set(row->back)) {
+            row->back = (struct instant){0};
+            row->outages++;
         }
     }
 }
@@ -177,10 +194,61 @@ bool review_is_worse(const struct review_incident *incident, const char *region,
     return false;
 }
 
+/* Has the region had this verdict only for a moment in all? DOWN follows a hold, and is never brief. */
+static bool was_brief(const struct review_incident *incident, const char *region,
+                      enum verdict verdict)
+{
+    int64_t total_ns = 0;
+    bool has_ended = false;
+    for (size_t i = 0; i < incident->change_tally.count; i++) {
+        const struct review_change *change = &incident->changes[i];
+        if (text_equal(change->region, region) &&
+            (change->before == verdict || change->after == verdict)) {
+            has_ended = change->before == verdict;
+            total_ns = wide_add(total_ns, has_ended ? change->before_for_ns : 0);
+        }
+    }
+    return has_ended && total_ns < BRIEF_NS && verdict != VERDICT_DOWN &&
+           incident->change_tally.more == 0;
+}
+
+/* The worst verdict that was more than brief; OK if there is none. */
+static enum verdict find_lasting(const struct review_incident *incident,
+                                 const struct review_region *region)
+{
+    enum verdict lasting = VERDICT_OK;
+    if (!was_brief(incident, region->name, region->worst)) {
+        return region->worst;
+    }
+    for (size_t i = 0; i < incident->change_tally.count; i++) {
+        const struct review_change *change = &incident->changes[i];
+        if (text_equal(change->region, region->name) &&
+            verdict_rank(change->after) > verdict_rank(lasting) &&
+            !was_brief(incident, region->name, change->after)) {
+            lasting = change->after;
+        }
+    }
+    return lasting;
+}
+
+/* Brief verdicts count only in an incident that has no other. */
+static void settle_verdicts(struct review_incident *incident)
+{
+    bool has_lasting = false;
+    for (size_t i = 0; i < incident->region_count; i++) {
+        struct review_region *region = &incident->regions[i];
+        region->lasting = find_lasting(incident, region);
+        has_lasting = has_lasting || verdict_rank(region->lasting) > 0;
+    }
+    for (size_t i = 0; i < incident->region_count && !has_lasting; i++) {
+        incident->regions[i].lasting = incident->regions[i].worst;
+    }
+}
+
 static bool is_worse(const struct review_region *a, const struct review_region *b)
 {
-    unsigned rank_a = verdict_rank(a->worst);
-    unsigned rank_b = verdict_rank(b->worst);
+    unsigned rank_a = verdict_rank(a->lasting);
+    unsigned rank_b = verdict_rank(b->lasting);
     if (rank_a != rank_b) {
         return rank_a > rank_b;
     }
@@ -189,6 +257,7 @@ static bool is_worse(const struct review_region *a, const struct review_region *
 
 void review_choose_main(const struct watch *watch, struct review_incident *incident)
 {
+    settle_verdicts(incident);
     for (size_t i = 1; i < incident->region_count; i++) {
         if (is_worse(&incident->regions[i], &incident->regions[incident->main])) {
             incident->main = i;
@@ -201,7 +270,7 @@ void review_choose_main(const struct watch *watch, struct review_incident *incid
     if (is_set(main->fault)) {
         incident->fault = main->fault;
         incident->basis = FAULT_INJECTED;
-    } else if (is_set(main->life)) {
+    } else if (is_set(main->life) && main->lasting == main->worst) {
         incident->fault = main->life;
         incident->basis = FAULT_SILENCE;
     } else if (main->is_older) {

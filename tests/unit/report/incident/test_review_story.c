@@ -363,11 +363,66 @@ static void outside_text_stays_text(void **state)
     expect_text("\\</details> \\| \\<b>");
 }
 
+static void put_verdict(const char *region, enum verdict before, enum verdict after,
+                        int64_t before_for_ns)
+{
+    world_put(&story.world, (struct event){.type = EVT_VERDICT,
+                                           .u.verdict = {.region = region,
+                                                         .before = before,
+                                                         .after = after,
+                                                         .before_for_ns = before_for_ns}});
+}
+
+static void a_brief_verdict_does_not_name_the_incident(void **state)
+{
+    (void)state;
+    put_verdict("rg1", VERDICT_OK, VERDICT_DEGRADED, 0);
+    put_verdict("rg1", VERDICT_DEGRADED, VERDICT_UNREACHABLE, 200 * NS_PER_MS);
+    put_verdict("rg1", VERDICT_UNREACHABLE, VERDICT_DEGRADED, 300 * NS_PER_MS);
+    put_verdict("rg2", VERDICT_OK, VERDICT_PARTITION, 0);
+    put_verdict("rg2", VERDICT_PARTITION, VERDICT_OK, 300 * NS_PER_MS);
+    story_run(&story, 60);
+    put_verdict("rg1", VERDICT_DEGRADED, VERDICT_OK, 60 * NS_PER_S);
+    (void)finish();
+    expect_text("# Post-mortem: region rg1 DEGRADED,");
+    expect_text("Region `rg1` (primary) was DEGRADED");
+    expect_text("the worst verdict was UNREACHABLE-FROM-HERE");
+}
+
+static void a_brief_verdict_names_an_incident_that_has_no_other(void **state)
+{
+    (void)state;
+    put_verdict("rg1", VERDICT_OK, VERDICT_UNREACHABLE, 0);
+    story_run(&story, 2);
+    put_verdict("rg1", VERDICT_UNREACHABLE, VERDICT_OK, 2 * NS_PER_S);
+    (void)finish();
+    expect_text("# Post-mortem: region rg1 UNREACHABLE-FROM-HERE,");
+}
+
+static void each_server_that_was_down_has_the_time_of_its_return(void **state)
+{
+    char clock[DURATION_TEXT_BYTES], part[64];
+    (void)state;
+    outage(30, false, 5);
+    story_kill(&story);
+    story_run(&story, 30);
+    story_return(&story);
+    (void)time_print_clock(clock, story.world.at_ns);
+    story_run(&story, 30);
+    (void)finish();
+    expect_text("These servers were down: `rg1-n1` 2 times from ");
+    (void)snprintf(part, sizeof(part), "Z to %s, `rg1-n2`", clock);
+    expect_text(part);
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
+        TEST(a_brief_verdict_does_not_name_the_incident),
+        TEST(a_brief_verdict_names_an_incident_that_has_no_other),
+        TEST(each_server_that_was_down_has_the_time_of_its_return),
         TEST(a_healthy_minute_separates_two_outages),
         TEST(the_stall_and_the_failed_step_of_a_failback_are_in_its_outages_post_mortem),
         TEST(a_recording_that_could_not_see_runs_says_so),
