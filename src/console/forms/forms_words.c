@@ -49,7 +49,7 @@ static char *take_lists(struct ask *out, enum plan_verb verb, char *words)
     for (const char *before = NULL; before != words;) {
         before = words;
         words = take_list("waive", out->waived, &out->waived_count, OPTIONS_LIST, words);
-        if (verb == VERB_FAILOVER) {
+        if (verb_has(verb, VERB_FAILS_OVER)) {
             words =
                 take_list("create-empty", out->empties, &request->empty_count, OPTIONS_LIST, words);
         }

@@ -148,6 +148,9 @@ void plan_take_streams(struct plan_ctx *ctx);
 
 /* Defined in plan_inventory.c, like the next functions. */
 struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *stream);
+/* stream_fate() with those options. An evacuation empties no stream that still works. */
+bool plan_fate_of(const struct plan_ctx *ctx, const struct stream_row *row,
+                  struct stream_fate *out);
 /* Explain why the stream's fate excludes it from this verb. NULL if it is not excluded. */
 const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stream *stream);
 /* Binary search in the first `count` streams, sorted by account and name. NULL if not found. */

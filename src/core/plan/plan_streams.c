@@ -493,10 +493,12 @@ static const char *explain_existing(struct plan_ctx *ctx, const char *name)
         }
         if (row->region == ctx->to) {
             is_in_target = true;
-        } else if (is_origin && copy == ROW_NONE && plan->verb == VERB_FAILOVER) {
+        } else if (is_origin && copy == ROW_NONE && verb_has(plan->verb, VERB_FAILS_OVER) &&
+                   !plan_origin_works(ctx, row)) {
             return JOIN(plan, clean, " has no mirror in ", plan->to,
                         "; to create it there without its messages, add --create-empty, ",
-                        "or in the console type :failover create-empty ", clean);
+                        "or in the console type :", name_of(&names_plan_verb, plan->verb),
+                        " create-empty ", clean);
         } else if (is_origin && copy == ROW_NONE) {
             return JOIN(plan, clean, " has no mirror in ", plan->to);
         } else if (is_origin) { /* see verb_applies() */
@@ -608,6 +610,20 @@ static bool has_moved_streams(const struct plan_ctx *ctx)
     return false;
 }
 
+/* The remedy for a stream that an evacuation has left down, or NULL if there is none. */
+static const char *explain_left_down(struct plan_ctx *ctx)
+{
+    for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
+        const struct stream_row *row = &ctx->model->streams[i];
+        struct stream_fate fate;
+        if (is_of_region(ctx, row) && !plan_origin_works(ctx, row) &&
+            plan_fate_of(ctx, row, &fate) && fate.action == FATE_LOSE) {
+            return explain_existing(ctx, row->stream);
+        }
+    }
+    return NULL;
+}
+
 /* Why the plan has no stream; NULL if it needs none. foreign is an account without a login, or NULL. */
 static const char *explain_empty(struct plan_ctx *ctx, const char *foreign)
 {
@@ -626,6 +642,10 @@ static const char *explain_empty(struct plan_ctx *ctx, const char *foreign)
                : verb_has(plan->verb, VERB_FAILS_OVER)
                    ? "without the excepted streams, none is left to fail over"
                    : "without the excepted streams, none is left to move";
+    }
+    lack = verb_has(plan->verb, VERB_EVACUATES) ? explain_left_down(ctx) : NULL;
+    if (lack != NULL) {
+        return lack;
     }
     if (verb_has(plan->verb, VERB_FAILS_OVER) && ctx->model->regions[ctx->from].displaced > 0) {
         return JOIN(plan, "no stream of ", plan->from, " is left to fail over to ", plan->to,

@@ -5,6 +5,7 @@ killed        A run from a working region is killed at each kind of step, and a 
 way_home      After a drain, NEXT offers the failback, which needs no reconcile and deletes the watchers' folders.
 planned_again With two dead servers, a run is killed at six steps, and a new machine makes a new plan each time.
 returning     Two dead servers return between a promotion and the delete.
+unmirrored    With two dead servers, a small work queue and a named stream are created empty, and the gates save their messages.
 dying*        The sick region dies after a promotion or a delete, and a failover finishes. No finished job runs again.
 clients_*     Applications in nats.go, nats.py and nats.js, connected to either region, are never restarted.
 
@@ -162,6 +163,41 @@ def returning(*programs):
         site.check_nothing_lost()
 
 
+def unmirrored(*programs):
+    waive = [*WAIVE, "G4", "G25"]  # NOTES stays down at first, and only followers report the ack floors
+    retry_on = (*SICK, "G11")  # a new process may have too few samples of ORDERS, which changes the phrase
+    with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
+        site.start_load()
+        site.add_stream(ACCOUNT, "east", "JOBS", **{**ORIGINS["JOBS"], "max_msgs": 100, "discard": "new"})
+        site.add_stream(ACCOUNT, "east", "NOTES", subjects=["notes"])
+        site.add_consumer("JOBS", "runner")
+        site.publish("jobs.mail", [1, 2])
+        site.publish("notes", ["old"])
+        site.wait_until_saved("runner", "NOTES")
+        text = site.machine().farshore("plan", "evacuate", "--create-empty", "NOTES").text
+        check("a stream that works is not emptied", "still has a quorum in east" in text, text)
+        site.lose_two()
+        site.expect_next("plan evacuate")
+        machine = site.machine()
+        command = machine.begin("evacuate", waive=waive, retry_on=retry_on, stop=site.killed_at("empty-erase.JOBS"))
+        after_kill(site, machine, command, ("empty-erase.JOBS", "outcome"))
+        command = site.machine().begin("evacuate", waive=waive, retry_on=retry_on)
+        check("a new plan finishes the run", command.code == DONE, command.text)
+        check("the small queue is in west", site.region_of("JOBS") == "west")
+        site.publish("jobs.mail", [3])
+        check("its worker gets the new job", work(site, 100) == [3])
+        text = site.machine().farshore("plan", "evacuate").text
+        check("the next plan names the stream that is still down", "NOTES has no mirror" in text and "--create-empty" in text, text)
+        command = site.machine().begin("evacuate", "--create-empty", "NOTES", waive=waive, retry_on=retry_on)
+        check("a later plan creates the other stream empty", command.code == DONE, command.text)
+        site.publish("notes", ["new"])
+        site.check_evacuated()
+        site.recover()
+        check("the reconcile restores the old jobs", work(site, 100) == [1, 2])
+        check("and the old note", site.payloads("NOTES") == ['"new"', '"old"'], site.payloads("NOTES"))
+        site.check_nothing_lost()
+
+
 def die_at(programs, step, line):
     with Sick(*programs, origins=PAIR) as site:
         site.start_load()
@@ -252,7 +288,8 @@ def clients_two_dead(*programs):
 
 
 if __name__ == "__main__":
-    chosen = parts.select([killed, way_home, planned_again, returning, dying, dying_erased, dying_jobs, clients_drained, clients_two_dead])
+    chosen = parts.select([killed, way_home, planned_again, returning, unmirrored, dying, dying_erased, dying_jobs,
+                           clients_drained, clients_two_dead])
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")
         sys.exit(77)

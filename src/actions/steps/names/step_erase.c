@@ -228,6 +228,15 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
     return status;
 }
 
+/* A stream without a mirror has no successor to take its messages. */
+static enum fs_status refuse_emptying(const struct step_ctx *ctx, struct err *err)
+{
+    return err_set(err, ST_REFUSED,
+                   "%.200s responds again, so the stream keeps its messages: give up this run, and "
+                   "run `farshore plan unfence`",
+                   ctx->step->stream);
+}
+
 /*
  * An evacuation's region responds all along. Its origin is reconciled if that copies only what followed
  * the drain, or if nothing else would save its messages. Otherwise the watchers keep its files.
@@ -241,6 +250,9 @@ static enum fs_status save_sick_origin(struct step_ctx *ctx, bool *responds,
     *responds = checked != STEP_CHECK_YES || replicas.responding.count > 0;
     if (checked != STEP_CHECK_YES || !*responds) {
         return step_require(ctx, checked, err);
+    }
+    if (replicas.has_leader && ctx->step->expect == NULL) {
+        return refuse_emptying(ctx, err);
     }
     bool needs_watchers = origin_is_planned(ctx, "needs_watchers");
     if (replicas.has_leader && (origin_is_planned(ctx, "is_drained") || !needs_watchers)) {
@@ -352,12 +364,7 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
     if (status == ST_OK && step_has_planned(ctx, PLAN_ORIGIN)) {
         status = save_sick_origin(ctx, &responds, reply, err);
     } else if (status == ST_OK && responds) {
-        status = ctx->step->expect != NULL
-                     ? check_replicas(ctx, err)
-                     : err_set(err, ST_REFUSED,
-                               "the region of %.200s responds again, so the stream keeps its "
-                               "messages: give up this run, and run `farshore plan unfence`",
-                               ctx->step->stream);
+        status = ctx->step->expect != NULL ? check_replicas(ctx, err) : refuse_emptying(ctx, err);
         status = status == ST_OK ? reconcile(ctx, reply, err) : status;
     }
     if (status == ST_OK && !responds) {

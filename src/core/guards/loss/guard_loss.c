@@ -11,6 +11,24 @@ static bool is_left_to_g7(enum fate_reason reason)
            reason == FATE_EXTERNAL || reason == FATE_NO_QUORUM || reason == FATE_MIRROR_SEALED;
 }
 
+static void offer_emptying(struct guard_ctx *ctx, const struct stream_fate *fate)
+{
+    SET_REMEDY(ctx,
+               verb_has(ctx->plan->verb, VERB_FAILS_OVER)
+                   ? "Add --create-empty STREAM"
+                   : "Run `farshore plan failover --create-empty STREAM`",
+               " to create it without its messages, so that its applications work. ",
+               "Or accept it with --waive G4: ",
+               mqtt_is_stream(fate->stream) ? "no MQTT client of the account can connect"
+                                            : "its subjects accept no writes",
+               " until the region returns.");
+    guard_set_console_remedy(ctx, verb_has(ctx->plan->verb, VERB_EVACUATES)
+                                      ? "So that its applications work, create it without its "
+                                        "messages: :evacuate create-empty STREAM."
+                                      : "So that its applications work, create it without its "
+                                        "messages: :failover create-empty STREAM.");
+}
+
 static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
 {
     for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
@@ -25,15 +43,7 @@ static void find_reasons(struct guard_ctx *ctx, const struct stream_fate *fate)
         guard_day(ctx)->check = fate_is_about_content(reason) ? "complete" : "coverage";
         guard_day(ctx)->remedy = fate_remedy(reason);
         if (reason == FATE_NO_MIRROR || reason == FATE_ONLY_SOURCED) {
-            SET_REMEDY(ctx,
-                       "Add --create-empty STREAM to create it without its messages, so that its ",
-                       "applications work. Or accept it with --waive G4: ",
-                       mqtt_is_stream(fate->stream) ? "no MQTT client of the account can connect"
-                                                    : "its subjects accept no writes",
-                       " until the region returns.");
-            guard_set_console_remedy(
-                ctx, "So that its applications work, create it without its messages: :failover "
-                     "create-empty STREAM.");
+            offer_emptying(ctx, fate);
         } else if (reason == FATE_HAS_SOURCES || reason == FATE_IS_SOURCE) {
             SET_REMEDY(ctx, "Accept it with --waive G4, and correct the sources afterwards with ",
                        "`nats stream edit`.");

@@ -112,7 +112,16 @@ static void find_left_out(struct guard_ctx *ctx, const struct plan_stream *strea
     FIND_REASON(ctx, "cannot-move", stream->account, stream->origin,
                 may_continue ? GUARD_WARN : GUARD_STOP, stream->config_age_ns, lack_of(stream));
     guard_day(ctx)->remedy = NULL; /* `coverage` has the remedy of its fate */
-    if (has_broken_mirror(ctx->plan, stream)) {
+    if (has_broken_mirror(ctx->plan, stream) && verb_has(ctx->plan->verb, VERB_EVACUATES)) {
+        SET_REMEDY(ctx,
+                   "After a disk fault, repair the disks and restart those servers. Otherwise ",
+                   "leave the stream out with --except. If its origin has no quorum either, ",
+                   "--create-empty STREAM gives up its messages.");
+        guard_set_console_remedy(
+            ctx, "After a disk fault, repair the disks and restart those servers. Otherwise leave "
+                 "the stream out with :evacuate except STREAM. If its origin has no quorum either, "
+                 ":evacuate create-empty STREAM gives up its messages.");
+    } else if (has_broken_mirror(ctx->plan, stream)) {
         SET_REMEDY(
             ctx, "After a disk fault, repair the disks and restart those servers. ",
             "Otherwise wait for ", ctx->plan->from,

@@ -189,6 +189,9 @@ static void add_unmirrored(const struct stream_fate *fate, char *out)
                  " is in another account or domain)");
     }
     add_lost(fate->msgs, fate->msgs, out);
+    if (fate->msgs > 0 && fate->loss.low == 0) { /* a queue, for which the total begins at 0 */
+        LINE_ADD(out, FATE_TEXT_BYTES, ", unless they were consumed");
+    }
 }
 
 static void add_detail(const struct stream_fate *fate, enum fate_reason reason, char *out)

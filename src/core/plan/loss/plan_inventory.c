@@ -32,7 +32,14 @@ struct fate_options plan_fate_options(const struct plan_ctx *ctx, const char *st
         .mirror_count = ctx->request->mirror_count,
         .empties = ctx->request->empties,
         .empty_count = ctx->request->empty_count,
-        .creates_empty = ctx->plan->keeps_names && ctx->plan->verb == VERB_FAILOVER};
+        .creates_empty = ctx->plan->keeps_names && verb_has(ctx->plan->verb, VERB_FAILS_OVER)};
+}
+
+bool plan_fate_of(const struct plan_ctx *ctx, const struct stream_row *row, struct stream_fate *out)
+{
+    struct fate_options options = plan_fate_options(ctx, row->stream);
+    options.creates_empty = options.creates_empty && !plan_origin_works(ctx, row);
+    return stream_fate(ctx->model, (size_t)(row - ctx->model->streams), &options, out);
 }
 
 /*
@@ -75,12 +82,11 @@ const char *plan_why_left_out(const struct plan_ctx *ctx, const struct plan_stre
                                                FATE_CHAINED,        FATE_EXTERNAL, FATE_NO_QUORUM,
                                                FATE_MIRROR_SEALED};
     enum plan_verb verb = ctx->request->verb;
-    const struct fate_options options = plan_fate_options(ctx, stream->origin);
     uint32_t origin = plan_origin_row(ctx->model, stream);
     struct stream_fate fate;
     if (!verb_has(verb, VERB_NEEDS_DEATH | VERB_RECREATES_CONSUMERS | VERB_MOVES_LIVE) ||
         verb_has(verb, VERB_AFTER_FAILOVER) || stream->is_promoted || origin == ROW_NONE ||
-        !stream_fate(ctx->model, origin, &options, &fate)) {
+        !plan_fate_of(ctx, &ctx->model->streams[origin], &fate)) {
         return NULL;
     }
     apply_plan_config(ctx, stream, &fate);
@@ -240,9 +246,8 @@ static void take_fates(struct plan_ctx *ctx)
         if (stream != NULL ? is_loss_settled(stream) : !is_all) {
             continue;
         }
-        const struct fate_options options = plan_fate_options(ctx, row->stream);
         struct stream_fate fate;
-        if (!stream_fate(model, i, &options, &fate) || plan_take_stay(ctx, row, &fate)) {
+        if (!plan_fate_of(ctx, row, &fate) || (stream == NULL && plan_take_stay(ctx, row, &fate))) {
             continue;
         }
         apply_plan_config(ctx, stream, &fate);

@@ -222,7 +222,7 @@ static bool is_new_stream_silent(const struct plan_ctx *ctx, const struct plan_m
                !stream_config_of_text(move->mirror.config).is_mirror;
     }
     uint32_t row = model_find_stream(ctx->model, account_of(ctx, move), move->head.stream);
-    return ctx->plan->verb == VERB_FAILOVER && row != ROW_NONE &&
+    return verb_has(ctx->plan->verb, VERB_FAILS_OVER) && row != ROW_NONE &&
            ctx->model->streams[row].region == model_find_region(ctx->model, move->head.to);
 }
 

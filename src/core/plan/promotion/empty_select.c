@@ -1,5 +1,5 @@
 /*
- * empty_select.c - select the streams that a failover creates empty, and record what it destroys.
+ * empty_select.c - select the streams that a failover or an evacuation creates empty, and record what it destroys.
  *
  * Rules: a stream whose config or consumers are unknown is never deleted.
  * See:   plan_empty.c; tests/unit/core/plan/promotion/test_plan_empty.c
@@ -19,6 +19,7 @@
 #include "farshore/core/plan/plan_source_values.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_account.h"
+#include "plan_evacuate.h"
 #include "plan_unseen.h"
 
 static const struct stream_row *row_of(const struct plan_ctx *ctx, const char *account,
@@ -172,7 +173,7 @@ static const char *find_lack(struct plan_ctx *ctx, const struct plan_stream *str
     if (raws->own == NULL || stream->subjects == NULL) {
         return "farshore never saw its original subjects";
     }
-    if (ctx->plan->verb != VERB_FAILOVER) {
+    if (!verb_has(ctx->plan->verb, VERB_FAILS_OVER)) {
         return NULL;
     }
     if (!plan_survivors_have(ctx, 10)) {
@@ -264,7 +265,7 @@ static void take_listed(struct plan_ctx *ctx)
 void empty_take_streams(struct plan_ctx *ctx, uint32_t sorted_count)
 {
     bool is_unfence = verb_has(ctx->plan->verb, VERB_ONLY_UNFENCES);
-    if (ctx->plan->verb != VERB_FAILOVER && !is_unfence) {
+    if (!verb_has(ctx->plan->verb, VERB_FAILS_OVER) && !is_unfence) {
         return;
     }
     for (uint32_t i = 0; i < ctx->model->stream_count; i++) {
@@ -274,10 +275,9 @@ void empty_take_streams(struct plan_ctx *ctx, uint32_t sorted_count)
             plan_find_sorted(ctx->plan, sorted_count, row) != NULL) {
             continue;
         }
-        const struct fate_options options = plan_fate_options(ctx, row->stream);
         struct stream_fate fate;
         struct plan_raws raws;
-        if (!stream_fate(ctx->model, i, &options, &fate)) {
+        if (!plan_fate_of(ctx, row, &fate)) {
             continue;
         }
         if (!is_unfence && fate.action == FATE_EMPTY) {
@@ -317,12 +317,15 @@ static const char *why_not_emptied(struct plan_ctx *ctx, const char *ref)
         if (row->account == NULL || !fate_is_named(ctx->model, ref, row)) {
             continue;
         }
-        const struct fate_options options = plan_fate_options(ctx, row->stream);
         if (row->region == ctx->to && row->mirror == ROW_NONE) {
             return NULL; /* the same command may be repeated after an interrupted run */
         }
-        if (stream_fate(ctx->model, i, &options, &fate)) {
+        if (plan_fate_of(ctx, row, &fate)) {
             const char *why = fate_obstacle_of_emptying(ctx->model, &fate, row->raw_config);
+            if (why == NULL && plan_origin_works(ctx, row)) {
+                return JOIN(plan, "it still has a quorum in ", plan->from,
+                            ", so it keeps its messages; plan without that option");
+            }
             why = fate.action == FATE_EMPTY ? plan_obstacle_of_login(ctx, row->account) : why;
             return why != NULL ? why : "--streams leaves that stream out";
         }

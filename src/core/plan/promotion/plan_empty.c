@@ -20,6 +20,7 @@
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/plan/step_kind.h"
 #include "farshore/core/util/wide.h"
+#include "plan_evacuate.h"
 
 /* Covers the clock of the servers, and the interval at which consumers are sampled. */
 #define SESSION_MARGIN_NS (10 * NS_PER_MINUTE)
@@ -71,10 +72,14 @@ static void add_deletion(struct plan_ctx *ctx, const struct plan_stream *stream,
     step->undo = "not needed: the step deletes its trial stream";
     step_add_number(plan, step, "origin_replicas", plan_recorded(stream, "config.num_replicas"));
     step_add_bool(plan, step, "in_place", true);
-    step = STEP_OF(ctx, stream, DO_ERASE, "empty-erase", "delete the origin ", stream->origin,
-                   " in ", plan->from, " with all its messages, unless that region responds");
+    plan_add_pull_end(ctx, stream, true);
+    step =
+        STEP_OF(ctx, stream, DO_ERASE, "empty-erase", "delete the origin ", stream->origin, " in ",
+                plan->from, " with all its messages, unless ",
+                verb_has(plan->verb, VERB_EVACUATES) ? "it has a leader" : "that region responds");
     step_sends(plan, step, JS_STREAM_DELETE, stream->origin, NULL);
     step_add_text(plan, step, "home", plan->from);
+    plan_put_origin_servers(ctx, stream, step);
 }
 
 /* ---- the new stream ---- */

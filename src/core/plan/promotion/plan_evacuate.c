@@ -42,12 +42,17 @@ static bool is_living(const struct plan_ctx *ctx)
 
 /* ---- streams ---- */
 
+bool plan_origin_works(const struct plan_ctx *ctx, const struct stream_row *origin)
+{
+    return is_living(ctx) && origin_quorum_of(ctx->model, origin).works;
+}
+
 void plan_take_drain(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     const struct stream_row *origin = plan_origin_of(ctx->model, stream);
     const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
-    if (!is_living(ctx) || origin == NULL || mirror == NULL || stream->is_partial ||
-        plan_promotes_orphan(stream) || !origin_quorum_of(ctx->model, origin).works) {
+    if (origin == NULL || mirror == NULL || stream->is_partial || plan_promotes_orphan(stream) ||
+        !plan_origin_works(ctx, origin)) {
         return;
     }
     bool has_stalled = origin->is_parked && mirror->last_seq < origin->last_seq;
@@ -154,8 +159,7 @@ bool plan_take_stay(struct plan_ctx *ctx, const struct stream_row *origin,
                     const struct stream_fate *fate)
 {
     struct plan *plan = ctx->plan;
-    if (!is_living(ctx) || fate->mirror != NULL || fate->action == FATE_UNKNOWN ||
-        !origin_quorum_of(ctx->model, origin).works) {
+    if (fate->mirror != NULL || fate->action == FATE_UNKNOWN || !plan_origin_works(ctx, origin)) {
         return false;
     }
     struct plan_stay *stay = table_add(plan->alloc, (void **)&plan->stays, &plan->stay_count,

@@ -9,6 +9,9 @@
 /* True if the plan is an evacuation, and `from` responds and is not partitioned. Otherwise it is a failover's. */
 bool plan_leaves_living(const struct plan *plan, const struct model *model, uint32_t from);
 
+/* True if the plan leaves a living region, in which this origin still has a quorum. */
+bool plan_origin_works(const struct plan_ctx *ctx, const struct stream_row *origin);
+
 /* Set naming.is_drained and the loss that follows from it. */
 void plan_take_drain(struct plan_ctx *ctx, struct plan_stream *stream);
 

@@ -77,11 +77,8 @@ static void put_sourced(struct search *search, const struct stream_row *sourcing
 /* Such a stream resumes its sources after their saved positions. */
 static bool is_created_empty(struct plan_ctx *ctx, const struct stream_row *row)
 {
-    const struct fate_options options = plan_fate_options(ctx, row->stream);
     struct stream_fate fate;
-    return plan_is_asked(ctx, row) &&
-           stream_fate(ctx->model, (size_t)(row - ctx->model->streams), &options, &fate) &&
-           fate.action == FATE_EMPTY;
+    return plan_is_asked(ctx, row) && plan_fate_of(ctx, row, &fate) && fate.action == FATE_EMPTY;
 }
 
 static void take_sourcing(struct search *search, const struct stream_row *row)

@@ -15,6 +15,7 @@ static struct servers {
     int64_t now_ns;
     bool is_region_up, exists, is_fenced, is_in_standby;
     bool is_only_listed; /* as after a restore that got no data */
+    const char *leader;  /* of the origin, as rg1-n1 reports it in a sick region; else NULL */
     unsigned pings, deletes;
 } servers;
 
@@ -40,7 +41,15 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     api_reply_end(reply);
     strbuf_init(&reply->body, alloc_heap());
     reply->outcome = OUTCOME_OK;
-    if (strstr(request->subject, "JSZ") != NULL) {
+    if (servers.leader != NULL && request->is_system) {
+        strbuf_printf(
+            &reply->body,
+            "{\"server\":{\"name\":\"rg1-n1\",\"cluster\":\"rg1\"},\"data\":{"
+            "\"meta_cluster\":{\"cluster_size\":1},\"account_details\":[{\"name\":\"APP\","
+            "\"stream_detail\":[{\"name\":\"A\",\"cluster\":{\"leader\":\"%s\"},"
+            "\"config\":{\"subjects\":[\"_FENCED.A.>\"]}}]}]}}\n",
+            servers.leader);
+    } else if (strstr(request->subject, "JSZ") != NULL) {
         servers.pings++;
         strbuf_put(&reply->body,
                    servers.is_region_up ? "{\"server\":{\"cluster\":\"rg1\"}}\n" : "");
@@ -147,12 +156,45 @@ static void an_evacuation_may_have_created_the_new_stream(void **state)
     ctx.step = &step;
 }
 
+static enum fs_status erase_in_sick_region(const char *leader, const char *origin)
+{
+    static struct plan_step evacuating;
+    evacuating = step;
+    evacuating.values[evacuating.value_count++] = (struct plan_value){PLAN_ORIGIN, origin};
+    ctx.step = &evacuating;
+    servers.leader = leader;
+    return erase();
+}
+
+static void a_stream_without_a_mirror_is_not_deleted_once_it_has_a_leader_again(void **state)
+{
+    (void)state;
+    const char *origin = "{\"region\":\"rg1\",\"servers\":[\"rg1-n1\"],\"replicas\":3}";
+    assert_int_equal(erase_in_sick_region("rg1-n1", origin), ST_REFUSED);
+    assert_int_equal(servers.deletes, 0);
+    assert_int_equal(erase_in_sick_region("", origin), ST_OK);
+    assert_int_equal(servers.deletes, 1);
+}
+
+static void nor_without_the_watcher_that_the_plan_counts_on(void **state)
+{
+    (void)state;
+    const char *origin =
+        "{\"region\":\"rg1\",\"servers\":[\"rg1-n1\"],\"replicas\":3,\"needs_watchers\":true}";
+    assert_int_equal(erase_in_sick_region("", origin), ST_TIMEOUT);
+    assert_int_equal(servers.deletes, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(one_unanswered_ping_serves_for_half_a_second, begin, end),
         cmocka_unit_test_setup_teardown(an_unfenced_origin_is_not_a_deleted_one, begin, end),
         cmocka_unit_test_setup_teardown(an_evacuation_may_have_created_the_new_stream, begin, end),
+        cmocka_unit_test_setup_teardown(
+            a_stream_without_a_mirror_is_not_deleted_once_it_has_a_leader_again, begin, end),
+        cmocka_unit_test_setup_teardown(nor_without_the_watcher_that_the_plan_counts_on, begin,
+                                        end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -43,16 +43,27 @@ static int end(void **state)
     return plan_world_end(state);
 }
 
-static void make(enum plan_verb verb)
+/* `empty` is the value of --create-empty, or NULL. */
+static void try_plan(enum plan_verb verb, const char *empty)
 {
-    const struct plan_request request = {
-        .verb = verb, .keeps_names = true, .max_sequence_gap = 1000000};
+    const struct plan_request request = {.verb = verb,
+                                         .keeps_names = true,
+                                         .max_sequence_gap = 1000000,
+                                         .empties = &empty,
+                                         .empty_count = empty != NULL ? 1 : 0};
     plan_destroy(plan);
     guard_report_end(&report);
     plan = plan_make(world.model, &facts, &request, alloc_heap());
     assert_false(plan->has_failed);
+    if (plan->lack == NULL) {
+        guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
+    }
+}
+
+static void make(enum plan_verb verb)
+{
+    try_plan(verb, NULL);
     assert_null(plan->lack);
-    guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
 }
 
 static const struct guard_finding *finding(const char *id)
@@ -238,22 +249,74 @@ static void the_plan_after_a_stalled_drain_states_only_that_loss(void **state)
     assert_int_equal(plan->streams[1].loss.high, 0);
 }
 
-static void a_stream_without_a_mirror_stays_and_is_no_loss(void **state)
+#define QUEUE(limits)                                                                              \
+    "{\"name\":\"LOCAL\",\"subjects\":[\"local\"],\"retention\":\"workqueue\"," limits             \
+    "\"num_replicas\":3}"
+#define SMALL_QUEUE QUEUE("\"max_msgs\":60,\"discard\":\"new\",")
+
+static void add_unmirrored(const char *config)
 {
-    (void)state;
     struct event event = world_stream("APP", "LOCAL", 0, 500);
+    world_post(&world, &(struct event){.type = EVT_SETTINGS,
+                                       .u.settings = {.interval_ns = NS_PER_S,
+                                                      .hold_ns = 60 * NS_PER_S,
+                                                      .keeps_names = true}});
     world_post(&world, &event);
-    plan_world_config("LOCAL", "rg1-n1", NULL, "local", CONFIG("LOCAL", "local"));
+    plan_world_config("LOCAL", "rg1-n1", NULL, "local", config);
     for (unsigned i = 3; i < 6; i++) {
         world_post(&world, &(struct event){.type = EVT_STREAMS,
                                            .u.streams = {.server = world_server_name(i),
                                                          .cluster = "rg2",
                                                          .is_complete = true}});
     }
+}
+
+static void a_stream_without_a_mirror_stays_and_is_no_loss(void **state)
+{
+    (void)state;
+    add_unmirrored(SMALL_QUEUE);
     make(VERB_EVACUATE);
     assert_int_equal(plan->stay_count, 1);
     assert_string_equal(plan->stays[0].stream, "LOCAL");
     assert_int_equal(plan->loss.high, 0);
+    assert_false(has_step("fence.LOCAL"));
+    try_plan(VERB_EVACUATE, "LOCAL");
+    assert_non_null(plan->lack);
+    assert_non_null(strstr(plan->lack, "still has a quorum in rg1"));
+}
+
+static void a_small_queue_without_a_quorum_is_created_empty_after_the_hold(void **state)
+{
+    (void)state;
+    world.has_gate[0] = world.has_gate[1] = world.has_gate[2] = TRI_YES;
+    pass(2);
+    lose_two_servers(20);
+    add_unmirrored(SMALL_QUEUE);
+    make(VERB_EVACUATE);
+    expect("G75", GUARD_STOP, "of the hold left: most replicas of 3 streams");
+    expect("G54:LOCAL", GUARD_WARN, "cannot be recovered"); /* rg1-n1 has no watcher */
+    world_post(&world, &(struct event){.type = EVT_WATCHER,
+                                       .u.watcher = {.server = "rg1-n1", .region = "rg1"}});
+    make(VERB_EVACUATE);
+    expect("G54:LOCAL", GUARD_GO, "the gates set them aside");
+    expect_order(TEXT_PARTS("fence.LOCAL", "quiesce.LOCAL", "empty-trial.LOCAL",
+                            "await-pulls.LOCAL", "empty-erase.LOCAL", "empty-open.LOCAL"));
+    const char *origin = plan_step_value(plan_world_step(plan, "empty-erase.LOCAL"), PLAN_ORIGIN);
+    assert_true(json_is_true(json_span_text(origin), "needs_watchers"));
+}
+
+static void another_stream_without_a_quorum_is_created_empty_on_request(void **state)
+{
+    (void)state;
+    lose_two_servers(30);
+    add_unmirrored(QUEUE(""));
+    make(VERB_EVACUATE);
+    assert_false(has_step("empty-erase.LOCAL"));
+    expect("G4", GUARD_WARN, "messages would be lost, unless they were consumed");
+    assert_non_null(strstr(finding("G4")->console_remedy, ":evacuate create-empty"));
+    try_plan(VERB_EVACUATE, "LOCAL");
+    assert_null(plan->lack);
+    assert_true(has_step("empty-erase.LOCAL"));
 }
 
 static void a_silent_region_gets_the_guards_and_the_rescue_of_a_failover(void **state)
@@ -281,6 +344,8 @@ int main(void)
         TEST(the_loss_is_unrecoverable_without_the_living_servers_watcher),
         TEST(the_plan_after_a_stalled_drain_states_only_that_loss),
         TEST(a_stream_without_a_mirror_stays_and_is_no_loss),
+        TEST(a_small_queue_without_a_quorum_is_created_empty_after_the_hold),
+        TEST(another_stream_without_a_quorum_is_created_empty_on_request),
         TEST(a_silent_region_gets_the_guards_and_the_rescue_of_a_failover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
