@@ -96,7 +96,8 @@ static bool next_sample(const char **at, struct history_sample *out, bool *has_g
 }
 
 /* Replace our shorter history with the handed-over one. */
-static void take_samples(struct model *model, struct stream_row *row, const char *text)
+static void take_samples(struct model *model, struct stream_row *row, const char *text,
+                         int64_t at_ns)
 {
     struct history_sample samples[HISTORY_SAMPLES];
     bool is_broken[HISTORY_SAMPLES];
@@ -110,8 +111,8 @@ static void take_samples(struct model *model, struct stream_row *row, const char
         bool is_contiguous = i + 1 < count && !is_broken[i];
         bool is_rising = i == 0 || samples[i].seq <= samples[i - 1].seq;
         if (is_rising && samples[i].seq <= row->last_seq &&
-            !history_add(&row->history, model->alloc, row->sample_mono_ns - samples[i].mono_ns,
-                         samples[i].seq, is_contiguous)) {
+            !history_add(&row->history, model->alloc, at_ns - samples[i].mono_ns, samples[i].seq,
+                         is_contiguous)) {
             model->overflow.memory++;
         }
     }
@@ -154,6 +155,14 @@ static void take_config(struct model *model, struct stream_row *row, const char 
     }
 }
 
+static void take_rate(struct model *model, struct stream_row *row,
+                      const struct evt_past_stream *event, int64_t at_ns)
+{
+    take_samples(model, row, event->samples, at_ns);
+    row->peak_per_s = wide_count(event->peak_per_s);
+    write_peak_note(model, row, row->peak_per_s, NS_PER_S); /* the peaks may have coincided */
+}
+
 static void take_numbers(struct model *model, struct stream_row *row,
                          const struct evt_past_stream *event, int64_t at_ns)
 {
@@ -176,9 +185,14 @@ static void take_numbers(struct model *model, struct stream_row *row,
     row->gone_mono_ns = event->is_gone ? model->mono_ns : NEVER;
     row->deleted = wide_count(event->deleted);
     model_set_text(model, &row->sole_server, event->sole_server);
-    take_samples(model, row, event->samples);
-    row->peak_per_s = wide_count(event->peak_per_s);
-    write_peak_note(model, row, row->peak_per_s, NS_PER_S); /* the peaks may have coincided */
+    take_rate(model, row, event, at_ns);
+}
+
+/* Followers give no rate, and may lag. In a region without a quorum, no other report will come. */
+static bool has_only_followers_sample(const struct stream_row *row)
+{
+    return row->sample_mono_ns != NEVER && !row->is_from_leader && row->history.count == 0 &&
+           row->gone_mono_ns == NEVER;
 }
 
 /* Replacing live numbers would make the stream's mirrors UNKNOWN until the next poll. */
@@ -195,6 +209,24 @@ static bool has_gone_since(const struct stream_row *row, const struct evt_past_s
 {
     return row->is_past && row->region == region && row->gone_mono_ns > at_ns &&
            row->created_ns == event->created_ns;
+}
+
+/* The result must not depend on whether the handover or a follower's report came first. */
+static void take_what_is_better(struct model *model, uint32_t stream,
+                                const struct evt_past_stream *event, uint32_t region, int64_t at_ns)
+{
+    struct stream_row *row = &model->streams[stream];
+    bool is_newer = at_ns > row->sample_mono_ns && !is_sampled_here(model, row) &&
+                    !has_gone_since(row, event, region, at_ns);
+    if (!is_newer && !(has_only_followers_sample(row) && row->region == region)) {
+        return;
+    }
+    if (is_newer || event->last_seq > row->last_seq) {
+        take_numbers(model, row, event, at_ns);
+    } else {
+        take_rate(model, row, event, at_ns);
+    }
+    stream_evaluate_mirrors(model, stream);
 }
 
 static void apply_past_stream(struct model *model, const struct event *any)
@@ -239,11 +271,7 @@ static void apply_past_stream(struct model *model, const struct event *any)
         row->end.is_unsure = event->is_end_unsure;
         moved_settle_end(row);
     }
-    if (at_ns > row->sample_mono_ns && !is_sampled_here(model, row) &&
-        !has_gone_since(row, event, region, at_ns)) {
-        take_numbers(model, row, event, at_ns);
-        stream_evaluate_mirrors(model, stream);
-    }
+    take_what_is_better(model, stream, event, region, at_ns);
     if (row->created_ns == event->created_ns) {
         origin_take_break(row, event);
     }

@@ -165,7 +165,6 @@ def returning(*programs):
 
 def unmirrored(*programs):
     waive = [*WAIVE, "G4", "G25"]  # NOTES stays down at first, and only followers report the ack floors
-    retry_on = (*SICK, "G11")  # a new process may have too few samples of ORDERS, which changes the phrase
     with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
         site.start_load()
         site.add_stream(ACCOUNT, "east", "JOBS", **{**ORIGINS["JOBS"], "max_msgs": 100, "discard": "new"})
@@ -179,16 +178,16 @@ def unmirrored(*programs):
         site.lose_two()
         site.expect_next("plan evacuate")
         machine = site.machine()
-        command = machine.begin("evacuate", waive=waive, retry_on=retry_on, stop=site.killed_at("empty-erase.JOBS"))
+        command = machine.begin("evacuate", waive=waive, retry_on=SICK, stop=site.killed_at("empty-erase.JOBS"))
         after_kill(site, machine, command, ("empty-erase.JOBS", "outcome"))
-        command = site.machine().begin("evacuate", waive=waive, retry_on=retry_on)
+        command = site.machine().begin("evacuate", waive=waive, retry_on=SICK)
         check("a new plan finishes the run", command.code == DONE, command.text)
         check("the small queue is in west", site.region_of("JOBS") == "west")
         site.publish("jobs.mail", [3])
         check("its worker gets the new job", work(site, 100) == [3])
         text = site.machine().farshore("plan", "evacuate").text
         check("the next plan names the stream that is still down", "NOTES has no mirror" in text and "--create-empty" in text, text)
-        command = site.machine().begin("evacuate", "--create-empty", "NOTES", waive=waive, retry_on=retry_on)
+        command = site.machine().begin("evacuate", "--create-empty", "NOTES", waive=waive, retry_on=SICK)
         check("a later plan creates the other stream empty", command.code == DONE, command.text)
         site.publish("notes", ["new"])
         site.check_evacuated()

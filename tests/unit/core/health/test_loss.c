@@ -138,6 +138,40 @@ static void one_sample_tells_no_loss(void **state)
     assert_true(mirror().loss.high >= 2000);
 }
 
+/* The last server of a sick region reports at once, and the observer's state may come later. */
+static void expect_rate_after_follower(uint64_t follower_seq)
+{
+    struct event follower = world_stream("APP", ORIGIN, 0, follower_seq);
+    follower.u.stream.is_leader = false;
+    world_round(&world);
+    world_post(&world, &follower);
+    mirror_is_at(2000, 0);
+    world_post(&world, &(struct event){.type = EVT_PAST_STREAM,
+                                       .u.past_stream = {.account = "APP",
+                                                         .stream = ORIGIN,
+                                                         .cluster = "rg1",
+                                                         .age_ns = NS_PER_S,
+                                                         .config_age_ns = -1,
+                                                         .created_ns = follower.u.stream.created_ns,
+                                                         .last_seq = 3000,
+                                                         .peak_per_s = 500,
+                                                         .samples = "3000@0 2500@1000"}});
+    assert_true(mirror().loss.is_known);
+    assert_true(mirror().loss.high >= 1500);
+}
+
+static void a_followers_report_does_not_displace_the_observers_rate(void **state)
+{
+    (void)state;
+    expect_rate_after_follower(3000);
+}
+
+static void a_lagging_followers_report_does_not_displace_the_observers_end(void **state)
+{
+    (void)state;
+    expect_rate_after_follower(2000);
+}
+
 /* 1000 in the mirror; the origin fell back to 990 and wrote the same numbers again. */
 static void what_a_thrown_back_origin_wrote_again_is_lost_for_good(void **state)
 {
@@ -740,6 +774,8 @@ int main(void)
             a_recreation_is_noticed_although_a_follower_reports_it_first, setup, teardown),
         cmocka_unit_test_setup_teardown(what_a_thrown_back_origin_wrote_again_is_lost_for_good,
                                         setup, teardown),
+        TEST(a_followers_report_does_not_displace_the_observers_rate),
+        TEST(a_lagging_followers_report_does_not_displace_the_observers_end),
         TEST(a_rollback_does_not_affect_a_mirror_that_was_replaced_after_it),
         TEST(a_later_creation_time_does_not_revive_a_recreation),
         TEST(who_was_cut_off_goes_on_writing_out_of_sight),
