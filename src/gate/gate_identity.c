@@ -66,8 +66,9 @@ static bool is_deleted(const struct gate_store *live, const struct gate_replica 
 
 /*
  * A failover creates the successor, and then the mirror with the tail record. The folders of a restored
- * successor have the earlier time of its copy. So in the region that took over, which still has both
- * streams, only a folder with the origin's own time is the origin's.
+ * successor have the earlier time of its copy. So in the region that took over, only a folder with the
+ * origin's own time is the origin's. That region has the mirror, and the successor unless its owner has
+ * deleted it.
  */
 static bool is_after_failover(const struct gate_store *live, const struct evidence *found,
                               const struct gate_replica *mirror)
@@ -77,14 +78,14 @@ static bool is_after_failover(const struct gate_store *live, const struct eviden
     if (found->created_ns >= mirror->created_ns) {
         return true;
     }
-    if (successor == NULL || mirror->origin_created_ns <= 0) {
+    if (mirror->origin_created_ns <= 0) {
         return false;
     }
-    if (found->region != NULL && text_equal(successor->region, found->region) &&
-        text_equal(mirror->region, found->region)) {
+    if (found->region != NULL && text_equal(mirror->region, found->region) &&
+        (successor == NULL || text_equal(successor->region, found->region))) {
         return found->created_ns - SKEW_NS > mirror->origin_created_ns;
     }
-    return found->created_ns >= successor->created_ns &&
+    return successor != NULL && found->created_ns >= successor->created_ns &&
            successor->created_ns - SKEW_NS > mirror->origin_created_ns;
 }
 

@@ -43,10 +43,10 @@
     ",\\\"origin_created\\\":\\\"" origin "\\\"}\"}"
 #define FAILED_OVER SUCCESSOR "," MIRROR(LATER, TAIL_OF("tail", OLD, "41"))
 #define BACK_HOME ASSIGNED("ORDERS", NEW, "east", "")
-#define TAKEN_OVER                                                                                 \
-    ASSIGNED("ORDERS", MOVED, "east", "")                                                          \
-    "," ASSIGNED("ORDERS_MIRROR", LAST, "east",                                                    \
-                 ",\"mirror\":{\"name\":\"ORDERS\"}" TAIL_OF("tail", OLD, "41"))
+#define MIRROR_HERE                                                                                \
+    ASSIGNED("ORDERS_MIRROR", LAST, "east",                                                        \
+             ",\"mirror\":{\"name\":\"ORDERS\"}" TAIL_OF("tail", OLD, "41"))
+#define TAKEN_OVER ASSIGNED("ORDERS", MOVED, "east", "") "," MIRROR_HERE
 #define GONE DELETED("ORDERS")
 /* Lists SHOP/ORDERS of east. */
 #define RECORD                                                                                     \
@@ -532,6 +532,9 @@ static void a_replica_of_a_restored_successor_is_released(void **state)
     static const struct removal rows[] = {
         {NEW, "[" TAKEN_OVER "]", false, RELEASED},
         {OLD, "[" TAKEN_OVER "]", false, OFFERED}, /* the origin was moving here */
+        /* Its owner has deleted the successor, and a snapshot has replaced the meta log. */
+        {NEW, "[" MIRROR_HERE "]", false, RELEASED},
+        {OLD, "[" MIRROR_HERE "]", false, OFFERED},
     };
     check_removals(*state, rows, ARRAY_COUNT(rows));
 }
