@@ -88,7 +88,7 @@ static void set_fault_time(const struct review_incident *incident, struct review
         break;
     case FAULT_UNHEALTHY:
         (void)snprintf(out->how, sizeof(out->how), "the first unhealthy verdict; %s",
-                       review_is_life(main_region(incident)->lasting)
+                       review_is_life(main_region(incident)->worst)
                            ? "the region kept responding"
                            : "the last sign of life is unknown");
         break;
