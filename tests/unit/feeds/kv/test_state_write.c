@@ -77,6 +77,14 @@ static void hear_somebody(void)
     model_apply(model, &event);
 }
 
+/* The first verdict waits for the replies of the region's other servers. */
+static void reach_first_verdict(void)
+{
+    hear_somebody();
+    passed_ns += NS_PER_S;
+    hear_somebody();
+}
+
 static void connection_is(enum conn_state state)
 {
     fake_set_state(0, state);
@@ -221,7 +229,7 @@ static void what_a_run_made_is_written_soon(void **state)
 {
     (void)state;
     const struct event end = {.type = EVT_RUN, .u.run = {.run = "r", .state = ACT_DONE}};
-    hear_somebody();
+    reach_first_verdict();
     store->round_ns = store->bulk_ns = clock_mono_ns();
     store->changes = store->bulk_changes = model_changes(model);
     state_store_note(store, &end);
@@ -235,7 +243,7 @@ static void what_a_run_made_is_written_soon(void **state)
 static void an_unsaved_change_is_written_within_two_seconds(void **state)
 {
     (void)state;
-    hear_somebody();
+    reach_first_verdict();
     store->round_ns = store->bulk_ns = clock_mono_ns();
     store->changes = model_changes(model); /* the heartbeat has the change, the streams do not */
     store->bulk_changes = store->changes - 1;
