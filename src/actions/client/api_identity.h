@@ -1,5 +1,5 @@
 /*
- * api_identity.h - tell the API client which origins a run has deleted.
+ * api_identity.h - register the origins that a run has deleted with the API client.
  *
  * Why:   a server applies a delete some time after the meta leader has confirmed it, and until then
  *        responds for the old stream and its consumers.
