@@ -641,7 +641,7 @@ static void a_log_line_has_the_time_unless_it_goes_to_the_journal(void **state)
         assert_int_equal(setenv("JOURNAL_STREAM", text, 1), 0); /* NOLINT(concurrency-mt-unsafe) */
         gate_print(scene->log, "text");
     }
-    rewind(scene->log);
+    assert_int_equal(fseek(scene->log, 0, SEEK_SET), 0);
     assert_string_equal(fgets(text, sizeof(text), scene->log), "farshore gate: text\n");
     assert_non_null(fgets(text, sizeof(text), scene->log));
     assert_int_equal(fnmatch("2*-*-*T*:*:*.*Z farshore gate: text\n", text, 0), 0);
