@@ -160,7 +160,6 @@ static inline bool plan_has_home(const char *config)
 #define PLAN_ORIGIN "sick_origin" /* its region, servers and replicas, and how it is deleted */
 #define PLAN_AWAITS_PULLS "awaits_pulls" /* END_PULLS: wait, and then read the ack floors */
 #define PLAN_RECORDED "recorded"         /* END_PULLS: the consumers of the move record, by name */
-#define PLAN_HAS_SOLE "has_sole"         /* END_PULLS: one of them has only one replica */
 
 /* The bridge (core/plan/pull_bridge.h). */
 #define PLAN_BRIDGED "consumers"   /* the rows of the move record's consumers that are bridged */

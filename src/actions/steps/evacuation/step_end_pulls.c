@@ -162,15 +162,14 @@ static enum fs_status keep_positions(struct step_ctx *ctx, struct json_span list
 
 /* ---- the step ---- */
 
-/* A list of consumers without leaders takes the servers 4 s. */
+/*
+ * A consumer has its own leader, which may outlast the stream's: with one replica, or until it notices
+ * the loss of its quorum. So any server with a replica may have waiting requests.
+ */
 static bool may_have_leaders(struct step_ctx *ctx)
 {
     struct origin_replicas replicas = {0};
-    if (origin_query_replicas(ctx, &replicas) != STEP_CHECK_YES) {
-        return true;
-    }
-    return replicas.has_leader ||
-           (replicas.holding.count > 0 && step_has_planned(ctx, PLAN_HAS_SOLE));
+    return origin_query_replicas(ctx, &replicas) != STEP_CHECK_YES || replicas.holding.count > 0;
 }
 
 static enum fs_status execute_end_pulls(struct step_ctx *ctx, struct api_reply *reply,

@@ -253,15 +253,11 @@ void plan_add_pull_end(struct plan_ctx *ctx, const struct plan_stream *stream, b
     step->stream = stream->origin;
     step->undo = "restore the max_expires of the consumers";
     struct plan_array names = plan_array(plan);
-    bool has_sole = false; /* such a consumer has a leader while its stream has none */
     for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
          json_list_object(&rows);) {
         plan_array_add(&names, JSON_SPAN(NULL, json_get(rows.item, "name")));
-        has_sole = has_sole || json_u64(rows.item, "config.num_replicas") == 1 ||
-                   !json_has(rows.item, "config.durable_name");
     }
     step_add_json(plan, step, PLAN_RECORDED, plan_array_end(&names));
-    step_add_flag(plan, step, PLAN_HAS_SOLE, has_sole);
     step_add_flag(plan, step, PLAN_AWAITS_PULLS, waits);
     step_add_flag(plan, step, PLAN_IS_QUEUE, !text_equal(stream->retention, "limits"));
     step_add_number(plan, step, PLAN_SUCCESSOR_SEQ, plan_replicated_seq(ctx, stream));

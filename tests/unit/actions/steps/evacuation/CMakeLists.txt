@@ -1,1 +1,1 @@
-fs_test(step_end_pulls WRAP api_list_consumers api_change journal_value nanosleep clock_mono_ns)
+fs_test(step_end_pulls WRAP origin_query_replicas api_list_consumers api_change journal_value nanosleep clock_mono_ns)

@@ -7,8 +7,11 @@
 
 #include <time.h>
 
+#include "actions/steps/evacuation/origin_replicas.h"
 #include "actions/steps/step.h"
 #include "farshore/actions/run.h"
+
+#define DRAINED "{\"is_drained\":true}"
 
 static struct servers {
     int64_t now_ns, expiry_ns; /* a pull request waits until expiry_ns */
@@ -35,6 +38,15 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
                                  struct err *err);
 enum fs_status __wrap_journal_value(struct journal *journal, const char *step, const char *name,
                                     const char *json, struct err *err);
+typeof(origin_query_replicas) __wrap_origin_query_replicas;
+
+/* One server is left, and it does not lead the stream. */
+enum step_check __wrap_origin_query_replicas(struct step_ctx *ctx, struct origin_replicas *out)
+{
+    (void)ctx;
+    out->holding.count = 1;
+    return STEP_CHECK_YES;
+}
 
 int64_t __wrap_clock_mono_ns(void)
 {
@@ -81,16 +93,15 @@ enum fs_status __wrap_journal_value(struct journal *journal, const char *step, c
 /* NOLINTEND(bugprone-reserved-identifier,cert-dcl37-c) */
 
 /* Returns the seconds that the step takes. */
-static int64_t await_pulls(int64_t expiry_s, bool has_pod)
+static int64_t await_pulls(const char *origin, int64_t expiry_s, bool has_pod)
 {
-    static const struct plan_step step = {
-        .kind = DO_END_PULLS,
-        .id = "await-pulls.A",
-        .account = "APP",
-        .stream = "A",
-        .values = {{PLAN_ORIGIN, "{\"is_drained\":true}"}, {PLAN_AWAITS_PULLS, "true"}},
-        .value_count = 2};
-    static const struct run_options options = {.steps = &step};
+    const struct plan_step step = {.kind = DO_END_PULLS,
+                                   .id = "await-pulls.A",
+                                   .account = "APP",
+                                   .stream = "A",
+                                   .values = {{PLAN_ORIGIN, origin}, {PLAN_AWAITS_PULLS, "true"}},
+                                   .value_count = 2};
+    const struct run_options options = {.steps = &step};
     struct step_value *values = NULL;
     struct step_ctx ctx = {.step = &step, .options = &options, .values = &values};
     struct api_reply reply = {0};
@@ -105,14 +116,20 @@ static int64_t await_pulls(int64_t expiry_s, bool has_pod)
 static void a_waiting_request_expires_first(void **state)
 {
     (void)state;
-    assert_int_equal(await_pulls(20, false), 20);
-    assert_int_equal(await_pulls(20, true), 20);
+    assert_int_equal(await_pulls(DRAINED, 20, false), 20);
+    assert_int_equal(await_pulls(DRAINED, 20, true), 20);
 }
 
 static void a_pod_that_only_declares_the_consumer_delays_nothing(void **state)
 {
     (void)state;
-    assert_int_equal(await_pulls(0, true), 0);
+    assert_int_equal(await_pulls(DRAINED, 0, true), 0);
+}
+
+static void a_consumer_may_still_have_a_leader_when_its_stream_has_none(void **state)
+{
+    (void)state;
+    assert_int_equal(await_pulls("{}", 6, false), 6);
 }
 
 int main(void)
@@ -120,6 +137,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_waiting_request_expires_first),
         cmocka_unit_test(a_pod_that_only_declares_the_consumer_delays_nothing),
+        cmocka_unit_test(a_consumer_may_still_have_a_leader_when_its_stream_has_none),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
