@@ -70,11 +70,18 @@ static enum agreement_gap check_observer(const struct agreement *agreement,
     return AGREE_GAP_NONE;
 }
 
+static bool lock_is(const struct model *model, enum lock_state state)
+{
+    struct holder_view holder;
+    view_holder(model, &holder);
+    return holder.state == state;
+}
+
 /* The observer's streams may be those from before such a run. */
 static bool has_recent_run(const struct model *model)
 {
     struct run_view run;
-    if (model->holder_count > 0 && model->holders[0].state == LOCK_OTHERS) {
+    if (lock_is(model, LOCK_OTHERS)) {
         return true;
     }
     return view_run(model, RUN_ELSEWHERE, &run) &&
@@ -166,7 +173,7 @@ static bool has_replies(const struct agreement *agreement, const struct model *m
             return false;
         }
     }
-    return model->holder_count > 0 && model->holders[0].state == LOCK_FREE;
+    return lock_is(model, LOCK_FREE);
 }
 
 /* ---- verdicts ---- */

@@ -167,6 +167,10 @@ void view_holder(const struct model *model, struct holder_view *out)
                                     .beat_ns = model_age_or_none(model, row->beat_mono_ns),
                                     .text = row->text};
     }
+    /* A lock that expires keeps its value, so no event says that it is free. */
+    if (out->state == LOCK_OTHERS && out->beat_ns > RUN_LOST_NS) {
+        *out = (struct holder_view){.state = LOCK_FREE, .beat_ns = out->beat_ns};
+    }
 }
 
 /* ---- one line ---- */

@@ -396,6 +396,22 @@ static void the_lock_names_who_acts_where_no_run_is_known(void **state)
     assert_int_equal(holder.state, LOCK_SILENT);
 }
 
+/* The poll reports a value once, so nothing tells the model that the lock has expired. */
+static void a_lock_that_was_never_released_is_free_once_it_has_expired(void **state)
+{
+    struct holder_view holder;
+    (void)state;
+    tell_lock(LOCK_OTHERS, ID, 0);
+    world_seconds(&world, 14);
+    view_holder(world.model, &holder);
+    assert_int_equal(holder.state, LOCK_OTHERS);
+    world_seconds(&world, 2);
+    view_holder(world.model, &holder);
+    assert_int_equal(holder.state, LOCK_FREE);
+    assert_null(holder.run);
+    assert_int_equal(holder.beat_ns, 16 * NS_PER_S);
+}
+
 /* What hand_over_run() tells, into the same model as somebody else's. */
 static void tell_back(void *context, const struct event *event)
 {
@@ -546,6 +562,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             an_old_report_of_the_lock_does_not_revive_a_run_that_is_done, begin, end),
         cmocka_unit_test_setup_teardown(the_lock_names_who_acts_where_no_run_is_known, begin, end),
+        cmocka_unit_test_setup_teardown(a_lock_that_was_never_released_is_free_once_it_has_expired,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(a_run_that_is_handed_on_is_the_same_elsewhere, begin, end),
         cmocka_unit_test_setup_teardown(steps_before_the_first_that_is_told_are_done, begin, end),
         cmocka_unit_test_setup_teardown(who_starts_in_the_middle_hears_of_the_holder_at_once, begin,
