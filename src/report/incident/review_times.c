@@ -488,7 +488,8 @@ size_t review_stages(const struct review *review, const struct review_incident *
             continue;
         }
         set_stage_time(outage, stage, &out[count]);
-        if (stage == STAGE_FAILED_OVER || stage == STAGE_APPLICATIONS) {
+        if ((stage == STAGE_FAILED_OVER && incident->left_behind.count == 0) ||
+            stage == STAGE_APPLICATIONS) {
             size_t probed = stage == STAGE_FAILED_OVER ? VERIFIED : API;
             is_judged[probed] = judge_by_stage(view, is_older, &times[probed], &out[count]);
         }

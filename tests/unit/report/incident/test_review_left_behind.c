@@ -7,8 +7,10 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/report/export.h"
 #include "farshore/report/review.h"
+#include "report/incident/review_times.h"
 #include "support/core/names_world.h"
 
 static struct review review;
@@ -98,6 +100,25 @@ static void a_stream_that_is_still_down_has_no_end(void **state)
     assert_true(post_mortem_has("| All writes accepted again | - |"));
 }
 
+static void the_objective_waits_for_the_stream(void **state)
+{
+    struct review_time times[REVIEW_TIMES];
+    size_t judged = 0;
+    (void)state;
+    watch(100);
+    review_end(&review, world.model);
+    review.stream_rto_ns = 100 * NS_PER_S;
+    size_t count = review_stages(&review, &review.incidents[0], times);
+    for (size_t i = 0; i < count; i++) {
+        if (text_equal(times[i].objective, "stream_rto")) {
+            assert_string_equal(times[i].id, "verified");
+            assert_int_equal(times[i].result, OBJECTIVE_MISSED);
+            judged++;
+        }
+    }
+    assert_int_equal(judged, 1);
+}
+
 static void a_stream_that_stayed_and_works_is_not_named(void **state)
 {
     (void)state;
@@ -115,6 +136,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(the_impact_has_the_stream_and_the_end_of_its_outage),
         TEST(a_stream_that_is_still_down_has_no_end),
+        TEST(the_objective_waits_for_the_stream),
         TEST(a_stream_that_stayed_and_works_is_not_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
