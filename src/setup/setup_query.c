@@ -15,6 +15,7 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/watcher_report.h"
@@ -145,9 +146,17 @@ void setup_query_consumers(struct api *api, struct ready_facts *inventory,
                            struct ready_stream *stream)
 {
     struct strbuf list;
+    struct wait wait = wait_begin(WAIT_QUEUE_LISTED);
+    enum fs_status status = ST_OK;
+    if (!setup_is_queue(stream)) {
+        return;
+    }
     strbuf_init(&list, alloc_heap());
-    if (setup_is_queue(stream) &&
-        api_list_consumers(api, stream->region, stream->name, &list, NULL, NULL) == ST_OK) {
+    do {
+        strbuf_reset(&list);
+        status = api_list_consumers(api, stream->region, stream->name, &list, NULL, NULL);
+    } while (status == ST_TIMEOUT && stream->leader != NULL && wait_retry(&wait));
+    if (status == ST_OK) {
         stream->consumer_list = ready_text(inventory, list.text);
     }
     strbuf_destroy(&list);

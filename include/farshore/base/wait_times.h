@@ -51,6 +51,8 @@ struct wait_time {
 #define WAIT_RELIEVED WAIT_UP_TO(30000, 500)
 /* For a meta leader before planning. The longest, because a plan without one stops. */
 #define WAIT_PLAN_LEADER WAIT_UP_TO(30000, 500)
+/* For a queue's consumer that is new or electing. Setup would otherwise leave the queue out. */
+#define WAIT_QUEUE_LISTED WAIT_ATTEMPTS(3, 1000)
 /* For a disrupted stream and its consumers to elect, and 15 s for it to shrink. */
 #define WAIT_REJOIN WAIT_UP_TO(75000, 2000)
 /* A lock stream that is silent for this long is not merely electing; the run waits meanwhile. */
