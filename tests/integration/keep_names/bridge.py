@@ -306,7 +306,8 @@ def play(site, *cases):
 def clients(farshore, stop_at):
     find_libraries()
     live = {"filter_subject": "orders.new"}
-    origins = {"ORDERS": ORIGINS["ORDERS"], "TASKS": {"subjects": ["tasks.>"], "retention": "workqueue"}, "KV_PREFS": ORIGINS["KV_PREFS"]}
+    queue = {"subjects": ["tasks.bulk", "tasks.new"], "retention": "workqueue"}  # a subject without a consumer would arm the hold
+    origins = {"ORDERS": ORIGINS["ORDERS"], "TASKS": queue, "KV_PREFS": ORIGINS["KV_PREFS"]}
     declared = {("ORDERS", "fetcher"): live, ("ORDERS", "single"): {**live, "inactive_threshold": 3600 * 10**9},
                 ("ORDERS", "pushed"): {**live, "deliver_subject": "deliver.pushed"},
                 ("TASKS", "idle"): {"filter_subject": "tasks.bulk"}, ("TASKS", "worker"): {"filter_subject": "tasks.new"}}
