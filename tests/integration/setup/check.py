@@ -53,7 +53,8 @@ class Checker:
 
     def text(self, *options, config=None, code):
         done = self.run(*options, config=config)
-        self.say.check(done.returncode == code, "%s exits with %d" % (" ".join(["check", *options]), done.returncode))
+        output = "" if done.returncode == code else "\n" + done.stdout + done.stderr
+        self.say.check(done.returncode == code, "%s exits with %d%s" % (" ".join(["check", *options]), done.returncode, output))
         return done.stdout
 
     def json(self, *options, config=None):
