@@ -16,6 +16,7 @@
 
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/created_time.h"
 #include "farshore/core/formats/lock_value.h"
 #include "farshore/core/plan/estimate.h"
 #include "farshore/core/plan/step_kind.h"
@@ -115,11 +116,16 @@ bool plan_past_cluster_of(const struct journal_state *logged, char out[PAST_CLUS
     return out[0] != '\0';
 }
 
-/* True if the run was on this deployment. False if either identity is unknown. */
-static bool is_of_cluster(const struct journal_state *logged, const char *cluster)
+bool plan_past_is_of_cluster(const struct journal_state *logged, const char *cluster)
 {
     char own[PAST_CLUSTER_BYTES];
-    return plan_past_cluster_of(logged, own) && strcmp(own, cluster) == 0;
+    int64_t own_ns = 0, cluster_ns = 0;
+    return plan_past_cluster_of(logged, own) &&
+           (strcmp(own, cluster) == 0 ||
+            (time_parse_rfc3339(own, strlen(own), &own_ns) &&
+             time_parse_rfc3339(cluster, strlen(cluster), &cluster_ns) &&
+             own_ns <= wide_add(cluster_ns, CREATED_BLUR_NS) &&
+             cluster_ns <= wide_add(own_ns, CREATED_BLUR_NS)));
 }
 
 void plan_past_read(const char *folder, const char *cluster, struct plan_past *out)
@@ -135,7 +141,8 @@ void plan_past_read(const char *folder, const char *cluster, struct plan_past *o
             path_join(path, sizeof(path), folder, names[i]->d_name, NULL) == ST_OK &&
             journal_read(path, &logged, NULL) == ST_OK) {
             /* An observer's repairs would crowd out the runs that moved streams. */
-            if (is_of_cluster(logged, cluster) && !verb_name_has(logged->head.verb, VERB_REPAIRS)) {
+            if (plan_past_is_of_cluster(logged, cluster) &&
+                !verb_name_has(logged->head.verb, VERB_REPAIRS)) {
                 out->runs[out->run_count++] = logged;
                 take_originals(out, logged);
                 take_rates(out, logged);

@@ -33,6 +33,9 @@ void plan_past_cluster(const struct model *model, char out[PAST_CLUSTER_BYTES]);
 /* Write the identity of the deployment that a run acted on. False if its journal has none. */
 bool plan_past_cluster_of(const struct journal_state *logged, char out[PAST_CLUSTER_BYTES]);
 
+/* True if the run was on this deployment. False if either identity is unknown. */
+bool plan_past_is_of_cluster(const struct journal_state *logged, const char *cluster);
+
 /* Read the journals of deployment `cluster`. A missing folder or unreadable journal is skipped. */
 void plan_past_read(const char *folder, const char *cluster, struct plan_past *out);
 void plan_past_end(struct plan_past *past);

@@ -19,6 +19,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/auto_mark.h"
+#include "farshore/core/formats/created_time.h"
 #include "farshore/core/formats/observer_warning.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
@@ -34,7 +35,6 @@
 #define FORGET_NS (10 * NS_PER_MINUTE) /* the hints come from samples, and so may flicker */
 #define RELOAD_NS NS_PER_MINUTE        /* another observer may have been active meanwhile */
 #define REPORT_NS (10 * NS_PER_MINUTE)
-#define CREATED_BLUR_NS (2 * NS_PER_S) /* the replicas of one stream report different times */
 #define QUEUE_LEAST_NS (30 * NS_PER_S) /* until then, JOBS TAKEN may still claim a job */
 
 struct eraser *eraser_open(void)

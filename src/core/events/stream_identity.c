@@ -31,14 +31,13 @@
 #include "core/model/wiring.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/created_time.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/plan/plan_step.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
 #include "source.h"
 
-/* A restarted server reports when it created its own replica, a moment after the stream's time. */
-#define CREATED_BLUR_NS (2 * NS_PER_S)
 /* time for the failover that replaced a stream to become known */
 #define EXPLAINED_NS (5 * NS_PER_S)
 #define HOME_BYTES 1024

@@ -12,6 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/created_time.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/setting_rules.h"
@@ -21,8 +22,7 @@
 #include "farshore/core/util/json_out.h"
 
 #define VALUE_BYTES 64
-#define EDITS_MOST 16                  /* more than a mirror shares with its origin */
-#define CREATED_BLUR_NS (2 * NS_PER_S) /* the replicas of one stream report different times */
+#define EDITS_MOST 16 /* more than a mirror shares with its origin */
 
 /* Can that many messages lie between the first and the last sequence? */
 static bool is_consistent(const struct copy_state *state)

@@ -8,6 +8,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
+#include "farshore/core/formats/created_time.h"
 #include "farshore/core/formats/drop.h"
 #include "farshore/core/formats/setting_rules.h"
 #include "farshore/core/formats/stream_info.h"
@@ -16,8 +17,7 @@
 #include "farshore/core/util/small_json.h"
 
 #define RECORD_BYTES 2048
-#define SEQ_MOST (UINT64_C(1) << 62)   /* so that no sum of two sequences overflows */
-#define CREATED_BLUR_NS (2 * NS_PER_S) /* the replicas of one stream report different times */
+#define SEQ_MOST (UINT64_C(1) << 62) /* so that no sum of two sequences overflows */
 
 /* ---- the record ---- */
 

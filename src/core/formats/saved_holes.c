@@ -6,11 +6,11 @@
 #include "farshore/core/formats/saved_holes.h"
 
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/created_time.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
 
 #define SEQ_MOST (UINT64_C(1) << 62) /* so that no sum overflows */
-#define CREATED_BLUR_NS (2 * NS_PER_S)
 
 bool holes_sample_read(struct json_span json, struct holes_sample *out)
 {

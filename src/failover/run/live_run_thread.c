@@ -479,15 +479,15 @@ static void read_cluster_id(struct live_run *live, void *context)
 {
     (void)context;
     const struct model *model = session_model(live->order.session);
-    char own[PAST_CLUSTER_BYTES], created[PAST_CLUSTER_BYTES];
+    char created[PAST_CLUSTER_BYTES];
     plan_past_cluster(model, live->here.cluster);
     /* Each domain has a lock bucket, and a resumed run may have seen only the other one. */
     for (size_t i = 0; strategy_is_across_domains(model_strategy(model)) &&
                        live->order.logged != NULL && i < view_regions(model);
          i++) {
         (void)time_print_iso(created, view_stream_created_in(model, i, "KV_FARSHORE_LOCK"));
-        if (plan_past_cluster_of(live->order.logged, own) && strcmp(own, created) == 0) {
-            text_copy(live->here.cluster, sizeof(live->here.cluster), own);
+        if (plan_past_is_of_cluster(live->order.logged, created)) {
+            text_copy(live->here.cluster, sizeof(live->here.cluster), created);
         }
     }
 }
@@ -512,7 +512,7 @@ static enum fs_status find_cluster(struct live_run *live, struct err *err)
     }
     char own[PAST_CLUSTER_BYTES];
     if (logged == NULL || !plan_past_cluster_of(logged, own) ||
-        strcmp(own, live->here.cluster) == 0) {
+        plan_past_is_of_cluster(logged, live->here.cluster)) {
         return ST_OK;
     }
     return err_set(err, ST_REFUSED,

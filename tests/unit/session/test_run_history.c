@@ -177,6 +177,20 @@ static void rates_come_from_the_deployments_newest_finished_run(void **state)
     plan_past_end(&past);
 }
 
+/* After a restart, each replica of the lock bucket reports when its own store was created. */
+static void a_deployment_is_the_same_when_another_replica_reports_its_time(void **state)
+{
+    struct plan_past past;
+    (void)state;
+    write_run_of("2026-11-01T00:00:59.990Z", "20261101T010000Z-fence-0001", "rg2", "a", true, true);
+    plan_past_read(folder, "2026-11-01T00:01:00.020Z", &past);
+    assert_int_equal(past.original_count, 1);
+    plan_past_end(&past);
+    plan_past_read(folder, "2026-11-01T00:01:03.000Z", &past);
+    assert_int_equal(past.original_count, 0);
+    plan_past_end(&past);
+}
+
 int main(void)
 {
     static const struct CMUnitTest tests[] = {
@@ -184,6 +198,7 @@ int main(void)
         cmocka_unit_test(the_last_run_went_where_the_writes_went),
         cmocka_unit_test(runs_on_other_servers_are_passed_over),
         cmocka_unit_test(rates_come_from_the_deployments_newest_finished_run),
+        cmocka_unit_test(a_deployment_is_the_same_when_another_replica_reports_its_time),
         cmocka_unit_test(without_a_folder_nothing_is_known),
     };
     return cmocka_run_group_tests(tests, begin, end);

@@ -19,6 +19,7 @@
 #include "core/model/wiring.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/created_time.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/promoted.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -28,7 +29,6 @@
 
 #define OVERLAP_NS (250 * NS_PER_MS) /* a leader applies a change a moment after it was accepted */
 #define START_NS (30 * NS_PER_S)     /* time for all servers of a region to list their streams */
-#define CREATED_BLUR_NS (2 * NS_PER_S) /* the replicas of one stream report different times */
 
 static bool is_plain(const struct stream_row *row)
 {
