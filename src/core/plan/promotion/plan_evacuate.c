@@ -280,6 +280,10 @@ static void add_evacuation(struct plan_ctx *ctx)
     plan_add_failover(ctx);
 }
 
+#define UNTIL_REPAIRED                                                                             \
+    "the streams are UNPROTECTED until the old region is repaired; then run `farshore "            \
+    "plan failback`, or `farshore plan demote` to move only their mirrors there"
+
 const struct verb verb_evacuate = {
     .traits = VERB_EVACUATES | VERB_FAILS_OVER | VERB_NEEDS_DEATH | VERB_PROMOTES |
               VERB_LOSES_MESSAGES | VERB_RECREATES_CONSUMERS | VERB_CHANGES_DNS |
@@ -287,8 +291,8 @@ const struct verb verb_evacuate = {
     .select = plan_take_streams,
     .add_steps = add_evacuation,
     .help = "move the streams and DNS from a sick region to the standby",
-    .when_done = "the streams are UNPROTECTED until the old region is repaired; then run `farshore "
-                 "plan failback`, or `farshore plan demote` to move only their mirrors there",
+    .when_done = "before a dead server starts again, run `farshore plan return`; " UNTIL_REPAIRED,
+    .when_done_gated = UNTIL_REPAIRED,
     .form_help = "form: leave a region that is sick but responds",
     .button = "Evacuate",
     .undo = "not possible; a failback moves the streams back later",

@@ -64,6 +64,14 @@ static void a_stored_name_may_be_unknown(void **state)
     assert_false(verb_name_has(NULL, ~0U));
 }
 
+/* A server without a gate serves its old streams for a moment, and then erases those writes. */
+static void a_verb_that_fails_over_says_how_to_start_servers_without_gates(void **state)
+{
+    (void)state;
+    assert_non_null(strstr(verb_of(VERB_FAILOVER)->when_done, "farshore plan return"));
+    assert_non_null(strstr(verb_of(VERB_EVACUATE)->when_done, "farshore plan return"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -72,6 +80,7 @@ int main(void)
         cmocka_unit_test(traits_do_not_contradict_each_other),
         cmocka_unit_test(verbs_with_a_form_are_counted),
         cmocka_unit_test(a_stored_name_may_be_unknown),
+        cmocka_unit_test(a_verb_that_fails_over_says_how_to_start_servers_without_gates),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
