@@ -14,6 +14,7 @@ from on_call import DONE, REFUSED
 from starvation import pick_starvation
 from tenants import DURING_RUNS, pick_tenants
 
+MINORITY_AWAY_S = 45
 LOCK_S = 20  # longer than a dead run keeps the lock
 
 # ---- during a run: each gets the responder, and the run, which is held at a step ----
@@ -121,7 +122,7 @@ def change_configs_unobserved(site):
 
 
 def minority_dies(site):
-    site.bounce(site.info("ORDERS")["cluster"]["leader"], 45)
+    site.bounce(site.info("ORDERS")["cluster"]["leader"], MINORITY_AWAY_S)
 
 
 def majority_dies(site):

@@ -10,7 +10,7 @@ import time
 
 from audit import LAGGING, Books, Evidence, Isolation, Outage, audit, summarize
 from day import Day
-from faults import EXTRA_SERVER, IN_COPY, PARTIAL_FAULTS, RUN_FAULTS, TWO_REGIONS, change_configs_unobserved
+from faults import EXTRA_SERVER, IN_COPY, MINORITY_AWAY_S, PARTIAL_FAULTS, RUN_FAULTS, TWO_REGIONS, change_configs_unobserved
 from isolation import BOTH_WAYS, INSIDE
 from on_call import DONE, FAILED_OVER, HOME, SWITCHED, TAIL
 from pod_starts import find_longest, list_waits
@@ -253,7 +253,8 @@ class Story:
         PARTIAL_FAULTS[self.schedule.partial](self.site)
         if self.schedule.partial == "minority_dies":
             self.site.pause(12)
-            self.responder.expect("a repair", lambda status: not status["next"]["command"] and "server" in status["next"]["text"])
+            self.responder.expect("a repair", lambda status: status["next"]["step"] == "watch" and "server" in str(status["next"]))
+            self.pause_until(self.site.kills[-1] + MINORITY_AWAY_S + 1)  # for a stream's only replica, NEXT also offers an evacuation
             self.responder.follow(HOME, after=["the return"])
             self.check("after the server's return", "east")
         elif self.schedule.partial == "majority_dies" and self.site.is_one_namespace:
