@@ -99,7 +99,7 @@ class Attention(incident.Incident):
         def ends():
             return [text for text in self.slack() if re.search(rf"The {verb} .*(DONE|STOPPED|REFUSED|LOST)", text)]
         self.say.wait(f"the end of the {verb}", ends, 600)
-        self.assertIn("DONE", ends()[0])
+        self.assertIn("DONE", ends()[0], self.receiver.accepted("/json")[-3:])
 
     def lose_primary(self):
         self.console.wait(CALM, 180)
