@@ -186,8 +186,7 @@ static enum fs_status copy_rest(struct step_ctx *ctx, const struct stream_info *
                            : status;
 }
 
-/* A FILL begins only after a drain, and records its end. REMOVE finds any later message. */
-static bool read_mirrored(const struct stream_config *successor, uint64_t *seq)
+bool step_read_mirrored(const struct stream_config *successor, uint64_t *seq)
 {
     char text[NUMBER_TEXT_BYTES];
     return move_is_being_filled(successor->raw) &&
@@ -205,7 +204,8 @@ enum fs_status step_complete_drain(struct step_ctx *ctx, const struct stream_inf
     const struct stream_info successor = step_info_of(&reply);
     enum fs_status status = step_require(ctx, checked, err);
     struct stream_state drained = fenced->state;
-    if (status == ST_OK && read_mirrored(&successor.config, &drained.last_seq)) {
+    if (status == ST_OK && step_read_mirrored(&successor.config, &drained.last_seq)) {
+        /* REMOVE finds any later message. */
         status = step_keep_drained(ctx, &drained, drained.last_seq, err);
     } else if (status == ST_OK &&
                (successor.config.is_mirror || successor.config.is_half_restored)) {

@@ -11,6 +11,9 @@
 /* The value with the successor's last sequence after such a copy. */
 #define STEP_COPIED_TO "copied_to_seq"
 
+/* How far a swap's copy had mirrored when its FILL began. False unless it is being filled. */
+bool step_read_mirrored(const struct stream_config *successor, uint64_t *seq);
+
 /*
  * Publish to `expect` each message of the step's fenced stream that it cannot be proved to have had,
  * and journal STEP_DRAINED.

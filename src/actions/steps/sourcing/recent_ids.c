@@ -3,7 +3,8 @@
  *
  * Rules: writes wait for this, so a stream without recent messages is not read. A few messages are fetched
  *        together, because a consumer costs three round trips and two changes of the meta group.
- *        A swap reads the interim stream, because the copy of a queue has lost its finished jobs.
+ *        A swap reads the interim stream, because the copy of a queue has lost its finished jobs. It stops
+ *        where the copy stopped mirroring, which must not take a later message for a duplicate.
  * See:   step_fill.c
  */
 #include "recent_ids.h"
@@ -13,6 +14,7 @@
 
 #include "actions/client/bulk.h"
 #include "actions/reconcile/copy_message.h"
+#include "actions/steps/names/step_unreserve.h"
 #include "actions/streams/stored_message.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
@@ -174,9 +176,20 @@ static bool ends_with_gap(struct step_ctx *ctx, uint64_t last_seq)
 static enum fs_status read_interim(struct step_ctx *ctx, struct id_source source,
                                    struct recent_ids *out, struct err *err)
 {
-    return ends_with_gap(ctx, source.state.last_seq)
+    return source.state.last_seq < source.state.first_seq ||
+                   ends_with_gap(ctx, source.state.last_seq)
                ? ST_OK
                : read_ids(ctx, ctx->step->expect, source, out, err);
+}
+
+static struct id_source mirrored_part(const struct stream_info *interim,
+                                      const struct stream_info *copy)
+{
+    struct id_source source = source_of(interim);
+    uint64_t last_seq = copy->config.is_mirror ? copy->state.last_seq : 0;
+    (void)step_read_mirrored(&copy->config, &last_seq);
+    source.state.last_seq = last_seq < source.state.last_seq ? last_seq : source.state.last_seq;
+    return source;
 }
 
 enum fs_status recent_ids_read(struct step_ctx *ctx, const struct stream_info *own,
@@ -190,7 +203,8 @@ enum fs_status recent_ids_read(struct step_ctx *ctx, const struct stream_info *o
         struct api_reply reply = {0};
         status = step_require(ctx, step_query_expected(ctx, &reply), err);
         const struct stream_info interim = step_info_of(&reply);
-        status = status == ST_OK ? read_interim(ctx, source_of(&interim), out, err) : status;
+        status =
+            status == ST_OK ? read_interim(ctx, mirrored_part(&interim, own), out, err) : status;
         api_reply_end(&reply);
     } else if (own->last_ns <= 0 || own->last_ns > window_start_ns(ctx)) {
         status = read_ids(ctx, ctx->step->stream, source_of(own), out, err);

@@ -33,7 +33,7 @@
 
 static struct {
     char config[1024];
-    uint64_t last_seq, markers, reader_seq, acks, source_seq;
+    uint64_t last_seq, markers, reader_seq, reader_last, acks, source_seq;
     uint64_t account_bytes; /* the highest max_bytes that the account allows; 0 any */
     bool knows[HELD + 1], source_has_marker;
     unsigned changes_left, changes, reads, infos;
@@ -204,6 +204,7 @@ enum fs_status __wrap_stream_reader_open(struct stream_reader **out, struct api 
                                          const struct stream_range *range, struct err *err)
 {
     fake.reader_seq = range->first;
+    fake.reader_last = range->last;
     fake.reads += range->first <= range->last ? 1 : 0;
     return ST_OK;
 }
@@ -219,7 +220,7 @@ enum fs_status __wrap_stream_reader_next(struct stream_reader *reader, struct st
                                 .at_ns = clock_wall_ns() - (HELD - (int64_t)seq) * 100 * NS_PER_S,
                                 .headers = headers,
                                 .header_bytes = (size_t)length + 1};
-    return seq <= HELD ? ST_OK : ST_END;
+    return seq <= HELD && seq <= fake.reader_last ? ST_OK : ST_END;
 }
 
 void __wrap_stream_reader_close(struct stream_reader *reader)
@@ -330,6 +331,23 @@ static void a_swap_after_an_idle_gap_reads_and_changes_nothing(void **state)
     assert_int_equal(fake.reads + fake.changes, 0);
 }
 
+/* The copy would take those messages for duplicates when they are published to it later. */
+static void a_swap_carries_no_id_of_a_message_that_its_copy_lacks(void **state)
+{
+    (void)state;
+    bool is_done = false;
+    for (unsigned changes = 1; !is_done; changes++) {
+        begin(MIRROR(OWN));
+        fake.last_seq = fake.source_seq = HELD - 100;
+        is_done = attempt(&swap, PLANNED("a.>", 900000), changes, NULL);
+        fake.source_seq = HELD; /* the fence was lifted */
+        assert_true(attempt(&swap, PLANNED("a.>", 900000), UINT_MAX, NULL));
+        for (unsigned id = HELD - 200; id <= HELD; id++) {
+            assert_int_equal(fake.knows[id], id <= HELD - 100);
+        }
+    }
+}
+
 /* Read as a drain does that finds this state at first, and the last sequence HELD in the end. */
 static void drain_and_swap(struct stream_state at_first, const char *body)
 {
@@ -438,6 +456,7 @@ int main(void)
         cmocka_unit_test(fill_ends_alike_wherever_a_run_dies),
         cmocka_unit_test(an_id_whose_window_has_ended_is_not_carried),
         cmocka_unit_test(a_swap_after_an_idle_gap_reads_and_changes_nothing),
+        cmocka_unit_test(a_swap_carries_no_id_of_a_message_that_its_copy_lacks),
         cmocka_unit_test(a_swap_takes_the_ids_that_its_drain_has_read),
         cmocka_unit_test(a_few_messages_around_a_gap_are_read_without_a_consumer),
         cmocka_unit_test(a_full_copy_whose_subjects_cannot_be_reserved_gets_no_marker),
