@@ -123,6 +123,11 @@ IN_MARKERS = [('STREAM.PURGE.FULL_MIRROR"', 2), ('STREAM.PURGE.FULL"', 0), ('STR
 IN_MOVE = [('MSG.DELETE.FULL"', 1), ("CONSUMER.RESET.FULL", 0), ('STREAM.UPDATE.FULL"', 0)]
 
 
+def resume(site, env=None):
+    journal = max(pathlib.Path(site.dir).glob("**/farshore/runs/*.jsonl"), key=os.path.getmtime)
+    return site.json("run", "--resume", journal.stem, "--reason", "a test", env=env)
+
+
 def kill_often(farshore, stop_at, points, resumes):
     with Deployment(farshore, servers=REPLICAS, origins={"FULL": ORIGINS["FULL"]}) as site:
         fill_up(site)
@@ -132,8 +137,7 @@ def kill_often(farshore, stop_at, points, resumes):
         for number, (text, skip) in enumerate([*points, ("no such line", 0)]):
             env = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": text, "FS_STOP_WHERE": "before", "FS_STOP_SKIP": str(skip)}
             if resumes and number > 0:
-                journal = max(pathlib.Path(site.dir).glob("**/farshore/runs/*.jsonl"), key=os.path.getmtime)
-                result = site.json("run", "--resume", journal.stem, "--reason", "a test", env=env)
+                result = resume(site, env)
             else:
                 result = site.act("failover", env=env, waive=WAIVE, retry_on=WAITS)
             check(f"the run gets as far as {text}", result["returncode"] == (-9 if number < len(points) else 0), result)
@@ -155,9 +159,31 @@ def killed_and_resumed(farshore, stop_at):
     kill_often(farshore, stop_at, IN_MARKERS + IN_MOVE, True)
 
 
+def written_after_the_markers(farshore, stop_at):
+    """The interim stream gets its subjects back for a while, as in a rollback, when its copy no longer mirrors."""
+    with Deployment(farshore, servers=REPLICAS, origins={"JOBS": ORIGINS["JOBS"]}) as site:
+        relay(site, "east", "jobs")
+        site.wait_until_mirrored()
+        site.wait_until_saved()
+        site.lose("east")
+        env = {"LD_PRELOAD": stop_at, "FS_STOP_TEXT": '"outcome","step":"carry', "FS_STOP_WHERE": "before"}
+        check("the run is killed before the promotion", site.act("failover", env=env, waive=WAIVE, retry_on=WAITS)["returncode"] == -9)
+        site.expire_lock()
+        fenced, late = site.info("JOBS_MIRROR")["config"], [f"late{number}" for number in range(5)]
+        site.ask("STREAM.UPDATE.JOBS_MIRROR", {**fenced, "subjects": ["jobs.>"]})
+        for event in late:
+            put(site, "west", "jobs.a", event, {ID: event})
+        site.ask("STREAM.UPDATE.JOBS_MIRROR", fenced)
+        result = resume(site)
+        check("its resume keeps the interim stream", "something was written to it since" in result["text"], result)
+        result = site.act("failover", waive=WAIVE, retry_on=WAITS)
+        check("a new plan is DONE", result["returncode"] == 0, result)
+        check("the queue has each job once", texts(site, "JOBS") == EVENTS + late, texts(site, "JOBS"))
+
+
 if __name__ == "__main__":
     if server_version() < (2, 14):
         print("moving a consumer past a copy needs nats-server 2.14: skipped")
         sys.exit(77)
-    for part in parts.select([kinds, killed_in_markers, killed_in_move, killed_and_resumed]):
+    for part in parts.select([kinds, killed_in_markers, killed_in_move, killed_and_resumed, written_after_the_markers]):
         part(*sys.argv[1:3])
