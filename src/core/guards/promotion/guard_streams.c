@@ -14,6 +14,7 @@
 #include "core/health/mirrors/origin_break.h"
 #include "core/plan/names/plan_holes.h"
 #include "core/util/versions.h"
+#include "farshore/base/text.h"
 #include "farshore/core/events/handover.h"
 #include "farshore/core/formats/pair_notes.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -40,7 +41,11 @@ static bool is_allowed(const struct guard_ctx *ctx, const struct plan_stream *st
 {
     if (ctx->step != GUARD_ALL) {
         const char *successor = ctx->plan->steps[ctx->step].stream;
-        return successor != NULL && strcmp(owner, successor) == 0;
+        /* The meta leader may still list the interim stream's reserving subject. If that is true, it refuses. */
+        bool is_interim = text_equal(successor, stream->origin) &&
+                          text_equal(owner, stream->mirror) &&
+                          !guard_needs_owners(ctx->plan, ctx->step);
+        return is_interim || text_equal(owner, successor);
     }
     return strcmp(owner, plan_gives_subjects_in(ctx->plan) == ctx->plan->to ? stream->successor
                                                                             : stream->origin) == 0;

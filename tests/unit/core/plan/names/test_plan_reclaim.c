@@ -276,6 +276,27 @@ static enum guard_state confirm(const char *waiver, const char *typed)
     return finding("G11")->state;
 }
 
+/* The meta leader may still list the reserving subject that the step before has removed. */
+static void a_swap_leaves_an_overlap_with_its_interim_stream_to_the_servers(void **state)
+{
+    struct plan_owner owner = {"APP", "s.X", "X_M"};
+    (void)state;
+    put_x(ORIGIN("X", LIMITS), 1);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    struct plan_facts resumed = facts;
+    resumed.owners = &owner;
+    resumed.owner_count = 1;
+    size_t promote = plan_find_step(plan, "promote.X_M");
+    guard_report_end(&report);
+    guard_evaluate(world.model, &resumed, plan, promote, alloc_heap(), &report);
+    assert_int_equal(required_finding("G8")->state, GUARD_GO);
+    owner.stream = "OTHER";
+    guard_report_end(&report);
+    guard_evaluate(world.model, &resumed, plan, promote, alloc_heap(), &report);
+    assert_int_equal(required_finding("G8")->state, GUARD_STOP);
+}
+
 static void a_work_queue_copies_only_its_open_jobs(void **state)
 {
     (void)state;
@@ -1627,6 +1648,7 @@ int main(void)
         TEST(a_stream_that_somebody_else_created_is_never_taken_for_the_copy),
         TEST(a_name_is_never_left_without_a_stream_and_buckets_come_first),
         TEST(a_listed_stream_has_its_name_before_buckets_of_a_lower_rank),
+        TEST(a_swap_leaves_an_overlap_with_its_interim_stream_to_the_servers),
         TEST(a_work_queue_copies_only_its_open_jobs),
         TEST(a_waiver_still_confirms_when_its_warning_has_become_a_note),
         TEST(a_deleted_queue_needs_no_waiver_for_redelivery),
