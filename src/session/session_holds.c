@@ -205,14 +205,13 @@ static void take_ack(struct listener *listener, const struct account_link *link,
     pthread_mutex_unlock(&listener->mutex);
 }
 
-/* The model has it only seconds later. What a keeper knows of an earlier hold no longer applies. */
+/* The model has it only seconds later. */
 static void take_new_hold(struct listener *listener, struct account_link *link, const char *stream)
 {
     struct queue *queue = add_queue(listener, link, stream);
     if (queue != NULL) {
         queue->id = ++listener->last_id;
-        hold_keeper_destroy(&queue->keeper);
-        hold_keeper_init(&queue->keeper, alloc_heap());
+        hold_keeper_note_new_hold(&queue->keeper, clock_mono_ns());
         serve(queue);
     }
 }

@@ -55,6 +55,7 @@ struct hold_keeper {
     int64_t reset_due_mono_ns;  /* of the next attempt to arm */
     int64_t changed_mono_ns;    /* of the phase */
     int64_t delete_mono_ns;     /* of the last request to delete a consumer */
+    int64_t parked_by_mono_ns;  /* until then, the creator of a new hold may still park it */
     uint32_t deletes, attempts; /* such requests that have not taken effect; resets sent */
     struct job_audit audit;     /* the caller gives it the acknowledgements and each STREAM.INFO */
     struct hold_position parking; /* the last one */
@@ -93,6 +94,9 @@ struct hold_request {
 /* Call it after each of the others until it has nothing, and every HOLD_PACE_NS unless the hold is parked. */
 struct hold_request hold_keeper_next(struct hold_keeper *keeper, int64_t mono_ns);
 #define HOLD_PACE_NS (20 * INT64_C(1000000))
+
+/* The hold was created just now. What the keeper knows of an earlier one no longer applies. */
+void hold_keeper_note_new_hold(struct hold_keeper *keeper, int64_t mono_ns);
 
 /* A client has asked to delete a worker's consumer. */
 void hold_keeper_note_request(struct hold_keeper *keeper, int64_t mono_ns);

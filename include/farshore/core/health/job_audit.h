@@ -65,4 +65,8 @@ void job_audit_note_info(struct job_audit *audit, uint32_t turn, const struct st
 bool job_audit_note_list(struct job_audit *audit, uint32_t turn, int64_t newest_ns, bool is_covered,
                          int64_t mono_ns);
 
+/* Before job_audit_note_list(): the workers' lowest ack floor. The first round takes the jobs up to it as
+ * finished, because their acknowledgements came before anybody listened. */
+void job_audit_note_floor(struct job_audit *audit, uint32_t turn, uint64_t floor_seq);
+
 #endif

@@ -231,6 +231,14 @@ struct hold_request hold_keeper_next(struct hold_keeper *keeper, int64_t mono_ns
 
 /* ---- what arrives ---- */
 
+void hold_keeper_note_new_hold(struct hold_keeper *keeper, int64_t mono_ns)
+{
+    const struct fs_alloc *alloc = keeper->audit.fates.alloc;
+    hold_keeper_destroy(keeper);
+    hold_keeper_init(keeper, alloc);
+    keeper->parked_by_mono_ns = mono_ns + MODEL_LAG_NS;
+}
+
 void hold_keeper_note_request(struct hold_keeper *keeper, int64_t mono_ns)
 {
     arm(keeper, mono_ns);
@@ -266,6 +274,9 @@ void hold_keeper_note_model(struct hold_keeper *keeper, const struct held_queue 
                             int64_t mono_ns)
 {
     bool is_first = !keeper->is_seen && keeper->turn == 0;
+    if (is_first && queue->hold.is_armed && mono_ns < keeper->parked_by_mono_ns) {
+        return;
+    }
     keeper->is_seen = true;
     keeper->audit.is_wanted = keeper->audit.is_wanted || queue->removed != keeper->removed;
     keeper->removed = queue->removed;
@@ -323,6 +334,9 @@ void hold_keeper_note_list(struct hold_keeper *keeper, uint32_t turn, const stru
 void hold_keeper_note_audit_list(struct hold_keeper *keeper, uint32_t turn,
                                  const struct hold_list *list, int64_t mono_ns)
 {
+    if (list->is_covered) {
+        job_audit_note_floor(&keeper->audit, turn, list->floor_seq);
+    }
     if (job_audit_note_list(&keeper->audit, turn, list->newest_ns, list->is_covered, mono_ns)) {
         keeper->has_missed = true;
     }

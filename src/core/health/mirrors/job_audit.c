@@ -187,6 +187,14 @@ void job_audit_note_info(struct job_audit *audit, uint32_t turn, const struct st
     enter(audit, AUDIT_LIST, mono_ns + (has_missing(audit) ? LATE_ACK_NS : 0));
 }
 
+void job_audit_note_floor(struct job_audit *audit, uint32_t turn, uint64_t floor_seq)
+{
+    bool is_trusted = turn == audit->turn && audit->is_baseline && !audit->is_suspect;
+    for (uint64_t seq = audit->base_seq; is_trusted && seq <= floor_seq; seq++) {
+        is_trusted = fate_of(audit, seq) != FATE_OPEN || set_fate(audit, seq, FATE_FINISHED);
+    }
+}
+
 bool job_audit_note_list(struct job_audit *audit, uint32_t turn, int64_t newest_ns, bool is_covered,
                          int64_t mono_ns)
 {

@@ -136,6 +136,42 @@ static void the_hold_is_parked_again_with_the_result_of_the_audit(void **state)
     }
 }
 
+/* A run creates the hold armed, and parks it with its next request. */
+static void a_new_hold_is_no_release_unless_it_stays_armed(void **state)
+{
+    const struct held_queue armed = {.has_workers = true, .hold = {.is_armed = true}};
+    for (int stays = 0; stays < 2; stays++) {
+        (void)begin(state);
+        hold_keeper_note_new_hold(&keeper, MS(0));
+        hold_keeper_note_model(&keeper, &armed, MS(1000));
+        assert_int_equal(keeper.phase, HOLD_PARKED);
+        hold_keeper_note_model(&keeper, stays ? &armed : &(struct held_queue){.has_workers = true},
+                               MS(31000));
+        assert_int_equal(keeper.phase, stays ? HOLD_ARMING : HOLD_PARKED);
+    }
+}
+
+/* They stay in the queue until its mirror has them, which for a new mirror takes a while. */
+static void jobs_that_were_finished_before_the_audit_began_are_not_taken(void **state)
+{
+    const struct stream_info info = {.state = {.first_seq = 11},
+                                     .created_ns = 1,
+                                     .has_state = true,
+                                     .has_created = true,
+                                     .is_led = true};
+    const struct hold_list list = {.at_ns = MS(0), .floor_seq = 13, .is_covered = true};
+    (void)state;
+    for (uint64_t taken = 0; taken < 2; taken++) {
+        begin_with((struct held_queue){.has_workers = true});
+        job_audit_note_info(&keeper.audit, expect(HOLD_SEND_INFO, MS(0)).turn, &info, MS(0));
+        hold_keeper_note_audit_list(&keeper, expect(HOLD_SEND_AUDIT_LIST, MS(0)).turn, &list,
+                                    MS(0));
+        job_audit_suspect(&keeper.audit, MS(100));
+        answer_audit(14 + taken, MS(8000));
+        assert_int_equal(keeper.parking.may_have_missed, taken);
+    }
+}
+
 static void the_position_keeps_an_alarm_until_it_is_acknowledged(void **state)
 {
     (void)state;
@@ -250,6 +286,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_release_arms_at_the_request_and_sweeps_only_finished_jobs),
         TEST(the_hold_is_parked_again_with_the_result_of_the_audit),
+        TEST(a_new_hold_is_no_release_unless_it_stays_armed),
+        TEST(jobs_that_were_finished_before_the_audit_began_are_not_taken),
         TEST(the_position_keeps_an_alarm_until_it_is_acknowledged),
         TEST(a_list_from_before_the_last_delete_parks_nothing),
         TEST(a_hold_that_a_late_reset_has_parked_is_armed_again),
