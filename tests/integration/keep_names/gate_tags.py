@@ -114,6 +114,15 @@ def check_lost_request(site, report):
         check("a watcher that misses a request is asked again", "1 of 2 servers have a working watcher" in (text := file.read()), text)
 
 
+def wait_for_poll(site):
+    """Until the observer has asked east's watcher, it knows only that the earlier one has stopped."""
+    with site.client("SYS", "east") as client:
+        retry("the watcher", lambda: client.request("farshore.gate.status", {}))
+    with Connection(site.client("SYS", "east")) as connection:
+        connection.send("SUB farshore.gate.status 2")
+        check("the observer polls the watchers", connection.receive(time.monotonic() + 60))
+
+
 def check_commands(site, commands):
     """Pastes them into a shell in which `gate export` ends with each of its exit codes."""
     for host, text in commands.items():
@@ -146,6 +155,7 @@ def main():
         check("nor does it in setup", "is optional" not in (text := site.farshore("setup").stdout), text)
         check_watchers(site)
         watcher = start_watcher(site, "east")  # G33 does not count on a gate whose watcher had stopped before the outage
+        wait_for_poll(site)
         retry("the observer to see the watcher again", lambda: "east-n1" not in json.dumps(site.json("status")["problems"]), 90)
         site.wait_until_saved()
         watcher.kill()
