@@ -47,8 +47,9 @@ struct wait_time {
 #define WAIT_CANCELLED_LEADER WAIT_UP_TO(20000, 250)
 /* For the meta leader to move: a step-down may need several elections. */
 #define WAIT_META_LEADER WAIT_UP_TO(20000, 50)
-/* For a leader to move off a server, which may be slow. Each pause outlasts a prompt election. */
-#define WAIT_RELIEVED WAIT_UP_TO(30000, 500)
+/* For a leader to move off a server, whose slow disk can delay that by half a minute. Each pause
+ * outlasts a prompt election. */
+#define WAIT_RELIEVED WAIT_UP_TO(90000, 500)
 /* For a meta leader before planning. The longest, because a plan without one stops. */
 #define WAIT_PLAN_LEADER WAIT_UP_TO(30000, 500)
 /* For a queue's consumer that is new or electing. Setup would otherwise leave the queue out. */
