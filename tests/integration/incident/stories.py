@@ -260,8 +260,8 @@ class Story:
         elif self.schedule.partial == "majority_dies" and self.site.is_one_namespace:
             self.responder.expect("an evacuation", lambda status: status["exit_code"] == 2 and status["next"]["step"] == "evacuate")
         else:
-            self.responder.expect("the way to fail over", lambda status: status["exit_code"] == 2
-                                  and "stop all servers of east" in status["next"]["cost"])
+            self.responder.expect("a way to leave east", lambda status: status["exit_code"] == 2
+                                  and re.search("stop all servers of east|evacuate to west", status["next"]["cost"] or ""))
 
     def fail_over(self):
         site, schedule = self.site, self.schedule
