@@ -205,7 +205,7 @@ static void take_ack(struct listener *listener, const struct account_link *link,
     pthread_mutex_unlock(&listener->mutex);
 }
 
-/* The model has it only seconds later. */
+/* The model shows a new hold only seconds after its advisory. */
 static void take_new_hold(struct listener *listener, struct account_link *link, const char *stream)
 {
     struct queue *queue = add_queue(listener, link, stream);

@@ -66,7 +66,7 @@ bool job_audit_note_list(struct job_audit *audit, uint32_t turn, int64_t newest_
                          int64_t mono_ns);
 
 /* Before job_audit_note_list(): the workers' lowest ack floor. The first round takes the jobs up to it as
- * finished, because their acknowledgements came before anybody listened. */
+ * finished, because their acknowledgements came before the observer subscribed. */
 void job_audit_note_floor(struct job_audit *audit, uint32_t turn, uint64_t floor_seq);
 
 #endif

@@ -3,8 +3,9 @@
  *
  * Rules: writes wait for this, so a stream without recent messages is not read. A few messages are fetched
  *        together, because a consumer costs three round trips and two changes of the meta group.
- *        A swap reads the interim stream, because the copy of a queue has lost its finished jobs. It stops
- *        where the copy stopped mirroring, which must not take a later message for a duplicate.
+ *        A swap reads the interim stream, because the copy of a queue has lost its finished jobs.
+ *        It reads only what the copy has mirrored. With a later message's id, the copy would drop that
+ *        message as a duplicate.
  * See:   step_fill.c
  */
 #include "recent_ids.h"
