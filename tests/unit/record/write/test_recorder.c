@@ -487,13 +487,13 @@ static void a_crash_of_the_writer_reaches_the_handler(void **state)
 {
     (void)state;
     struct recorder_options options = world_options(&world);
-    size_t before = blocking(SIGSEGV);
+    size_t term = blocking(SIGTERM), segv = blocking(SIGSEGV), bus = blocking(SIGBUS);
     world_open(&world, &options);
     world_play(&world, 1);
     world_await_writer(&world);
-    assert_int_equal(blocking(SIGTERM), before + 1);
-    assert_int_equal(blocking(SIGSEGV), before);
-    assert_int_equal(blocking(SIGBUS), before);
+    assert_int_equal(blocking(SIGTERM), term + 1);
+    assert_int_equal(blocking(SIGSEGV), segv);
+    assert_int_equal(blocking(SIGBUS), bus);
     world_close(&world, ST_OK);
 }
 
