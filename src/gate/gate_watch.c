@@ -34,6 +34,7 @@
 #define CONNECT_NS (10 * NS_PER_S)      /* between attempts to fetch a login */
 #define QUIET_NS (5 * NS_PER_S)         /* a problem that passes sooner is not logged */
 #define FINISH_NS (5 * NS_PER_S)        /* for the replies that an unfinished stop needs */
+#define REPLAY_NS (10 * NS_PER_S)       /* for a server without a meta state to catch up */
 #define INSPECT_NS (30 * NS_PER_S)      /* a server may write a new format at any later snapshot */
 #define INSPECT_SHARE 500               /* reading a large store takes 1/500 of a core */
 #define RETEST_NS NS_PER_MINUTE         /* between tests of new connections with unchanged files */
@@ -73,6 +74,7 @@ struct watcher {
     int64_t connect_ns;
     int64_t inspect_ns; /* when to read the store, if no round does */
     int64_t damaged_ns; /* since when each read has found damage; else 0 */
+    int64_t replay_ns;  /* until when a server that had no meta state may be catching up */
 
     struct gate_store store;               /* only located, except during a round */
     pid_t pid;                             /* 0: no server was found */
@@ -146,6 +148,11 @@ static bool has_lasting_damage(struct watcher *watcher, int64_t began_cpu_ns)
     return is_lasting;
 }
 
+static bool has_meta_state(const struct gate_store *store)
+{
+    return store->assigned_count > 0 || store->is_meta_unreadable;
+}
+
 static bool read_store(struct watcher *watcher)
 {
     const struct gate_options *options = watcher->options;
@@ -155,6 +162,9 @@ static bool read_store(struct watcher *watcher)
     bool is_read = gate_store_locate(&watcher->store, options->store, &err) == ST_OK;
     watcher->store.lock_account = text_unless_empty(watcher->report.lock_account);
     is_read = is_read && gate_store_read(&watcher->store, options->key, &err) == ST_OK;
+    if (is_read && !has_meta_state(&watcher->store)) {
+        watcher->replay_ns = clock_mono_ns() + REPLAY_NS;
+    }
     const char *other = gate_find_other_region(&watcher->store, options);
     bool is_damaged = has_lasting_damage(watcher, began_cpu_ns);
     if (is_read && watcher->store.is_unknown) {
@@ -185,8 +195,19 @@ static void forget_store(struct watcher *watcher)
 /* A server without a meta state serves nothing: it has just passed the gate. */
 static bool serves_old_streams(struct watcher *watcher)
 {
-    return gate_compare(&watcher->store, &watcher->replies) &&
-           (watcher->store.assigned_count > 0 || watcher->store.is_meta_unreadable);
+    return gate_compare(&watcher->store, &watcher->replies) && has_meta_state(&watcher->store);
+}
+
+/* Such a server then replays the leader's log, which assigns the old streams before it deletes them.
+ * It may finish that, unless it has a folder to lose. */
+static bool may_be_replaying(const struct watcher *watcher)
+{
+    for (size_t i = 0; i < watcher->store.stream_count; i++) {
+        if (watcher->store.streams[i].fate != GATE_CURRENT) {
+            return false;
+        }
+    }
+    return watcher->round_ns < watcher->replay_ns;
 }
 
 static void set_aside_and_kill(struct watcher *watcher)
@@ -273,7 +294,8 @@ static void end_round(struct watcher *watcher, int64_t now_ns)
         text_copy(watcher->finding, sizeof(watcher->finding),
                   "the servers that respond share no stream with this store; check the gate's "
                   "configuration");
-    } else if (is_stale && watcher->store.is_proven && watcher->pid != 0 && !watcher->has_acted) {
+    } else if (is_stale && watcher->store.is_proven && watcher->pid != 0 && !watcher->has_acted &&
+               !may_be_replaying(watcher)) {
         /* The returning servers force an election, and erase their streams as soon as it ends. */
         restart_server(watcher);
     } else if (watcher->store.is_in_doubt) {

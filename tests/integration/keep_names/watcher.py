@@ -420,6 +420,27 @@ def unfinished_stop(farshore):
         retry("the removal of the mark", lambda: not os.path.exists(os.path.join(site.dir, EAST, "set-aside/stopping")))
 
 
+def replayed_meta_log(farshore):
+    """After its gate, a server replays the leader's log, and has the old assignments for a moment. Here that moment never ends."""
+    with Deployment(farshore, origins=ORDERS, has_tails=False) as site:
+        strand(site)
+        fail_over(site)
+        (meta,) = glob.glob(os.path.join(site.dir, EAST, "jetstream/*/_js_/_meta_"))
+        old_meta = shutil.copytree(meta, os.path.join(site.dir, "old-meta"))
+        gate(site, EAST)
+        with frozen(*others(site)):
+            site.start("east")
+            server = site.running[EAST]
+            server.send_signal(signal.SIGSTOP)
+        watch(site, EAST)
+        retry("the watcher's first warning, for which it has read the store", lambda: "cannot query east" in log_of(site, EAST))
+        shutil.rmtree(meta)
+        os.rename(old_meta, meta)
+        time.sleep(5)
+        check("the watcher lets the server catch up", server.poll() is None, log_of(site, EAST))
+        check("but kills it if the meta state stays old", server.wait(60) == -signal.SIGKILL, log_of(site, EAST))
+
+
 if __name__ == "__main__":
-    for part in parts.select([without_failover, after_failover, purges, delayed, unfinished_stop, failback]):
+    for part in parts.select([without_failover, after_failover, purges, delayed, unfinished_stop, replayed_meta_log, failback]):
         part(sys.argv[1])
