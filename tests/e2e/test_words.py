@@ -75,7 +75,8 @@ class Words(unittest.TestCase):
     def test_a_verb_takes_the_options_of_its_help(self):
         """An option is refused for exactly the verbs whose help omits it."""
         moves, names = "failover, evacuate, switchover and failback", "failover, evacuate, switchover, reconcile, demote and failback"
-        owners = {"--region": "return", "--mirror": "promote, failover, evacuate, switchover and reclaim", "--create-empty": "failover",
+        owners = {"--region": "return", "--mirror": "promote, failover, evacuate, switchover and reclaim",
+                  "--create-empty": "failover and evacuate",
                   "--stream-config": "fence, unfence, reopen, promote, consumers, failover, evacuate and reclaim",
                   "--except": "failover, evacuate, switchover, demote and failback",
                   "--import": "reconcile, demote and failback", "--unknown-floors": "consumers, failover, evacuate and reclaim",
