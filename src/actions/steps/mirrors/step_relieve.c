@@ -3,13 +3,15 @@
  *
  * Facts: a leader that steps down names a follower, which usually wins, but the old one may be elected again.
  *        A group with one replica reports success, and nothing happens.
- * Rules: each step-down follows a read that shows the server as the leader, or that gets no reply.
+ * Rules: each step-down follows a read that shows the server as the leader, or that gets no reply: only
+ *        the leader replies, so silence points to the slow server.
  * See:   core/plan/mirrors/plan_relieve.c; tests/integration/actions/leaders.py
  */
 #include <string.h>
 
 #include "actions/steps/step.h"
 #include "actions/steps/step_each.h"
+#include "farshore/core/formats/stream_limits.h"
 
 #define SERVER_NAME_BYTES 256
 
@@ -37,6 +39,11 @@ static bool can_move(const struct step_ctx *ctx, struct json_span info)
     return is_led_by_server(ctx, info) && json_has(info, "cluster.replicas");
 }
 
+static bool is_silent(struct json_span info)
+{
+    return !json_has(info, "cluster.leader");
+}
+
 static enum step_check report_deleted(struct step_ctx *ctx)
 {
     return step_report(ctx, STEP_CHECK_YES, "%.255s was deleted", ctx->step->stream);
@@ -48,8 +55,7 @@ static enum step_check check_stream(struct step_ctx *ctx)
     if (ctx->info.code == API_NO_STREAM) {
         return report_deleted(ctx);
     }
-    if (checked !=
-        STEP_CHECK_YES) { /* only the leader replies, so silence points to the slow one */
+    if (checked != STEP_CHECK_YES) {
         return ctx->info.outcome == OUTCOME_UNKNOWN ? STEP_CHECK_NO : checked;
     }
     struct json_span info = json_span_buf(&ctx->info.body);
@@ -65,7 +71,7 @@ static enum step_check check_consumers(struct step_ctx *ctx)
 {
     struct step_relieve *relieve = ctx->state;
     struct err err = {0};
-    bool is_electing = false;
+    bool has_silent = false;
     unsigned movable = 0, single = 0;
     if (!relieve->has_consumers) {
         strbuf_init(&relieve->consumers, alloc_heap());
@@ -73,7 +79,7 @@ static enum step_check check_consumers(struct step_ctx *ctx)
     }
     strbuf_reset(&relieve->consumers);
     if (api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &relieve->consumers,
-                           &is_electing, &err) != ST_OK) {
+                           &has_silent, &err) != ST_OK) {
         (void)step_check_stream(ctx);
         return ctx->info.code == API_NO_STREAM
                    ? report_deleted(ctx)
@@ -83,14 +89,14 @@ static enum step_check check_consumers(struct step_ctx *ctx)
          json_list_object(&list);) {
         movable += can_move(ctx, list.item) ? 1 : 0;
         single += is_led_by_server(ctx, list.item) && !can_move(ctx, list.item) ? 1 : 0;
-        is_electing = is_electing || !json_has(list.item, "cluster.leader");
+        has_silent = has_silent || is_silent(list.item);
     }
     if (movable > 0) {
         return step_report(ctx, STEP_CHECK_NO, "the server still leads %u of the consumers",
                            movable);
     }
-    if (is_electing) { /* or its leader is the slow server, and has not responded */
-        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "a consumer of %.255s reports no leader",
+    if (has_silent) {
+        return step_report(ctx, STEP_CHECK_NO, "a consumer of %.255s reports no leader",
                            ctx->step->stream);
     }
     step_note(ctx, "the consumers of %.255s have other leaders", ctx->step->stream);
@@ -111,7 +117,9 @@ static enum fs_status step_down_consumer(struct step_ctx *ctx, struct json_span 
     char name[STREAM_NAME_BYTES];
     struct api_reply reply = {0};
     (void)context;
-    if (!can_move(ctx, row) || !json_get_text(row, "name", name, sizeof(name))) {
+    bool is_named = json_get_text(row, "name", name, sizeof(name)) ||
+                    consumer_read_name(json_get(row, "config"), name, sizeof(name));
+    if (!is_named || !(can_move(ctx, row) || is_silent(row))) {
         return ST_OK;
     }
     enum fs_status status = step_change(

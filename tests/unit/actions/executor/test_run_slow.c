@@ -94,6 +94,11 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
                                  "\"data\":{\"config\":{\"max_storage\":9000000}}}\n");
     } else if (strstr(request->subject, "NAMES") != NULL) {
         strbuf_put(&reply->body, "{\"total\":1,\"limit\":1024,\"streams\":[\"" COPY "\"]}");
+    } else if (strstr(request->subject, "CONSUMER.LIST") != NULL) {
+        strbuf_put(&reply->body, world.step_downs == 0
+                                     ? "{\"total\":1,\"missing\":[\"reader\"]}"
+                                     : "{\"total\":1,\"consumers\":[{\"name\":\"reader\","
+                                       "\"cluster\":{\"leader\":\"b\",\"replicas\":[]}}]}");
     } else if (strstr(request->subject, "MSG.GET") != NULL) {
         strbuf_put(&reply->body, "{\"message\":{\"seq\":9,\"time\":\"2026-11-23T03:12:40Z\"}}");
     } else if (strcmp(request->subject, "$JS.API.STREAM.INFO.ORDERS") == 0) {
@@ -291,6 +296,22 @@ static void a_relief_waits_for_a_lock_that_the_slow_server_leads(void **state)
     assert_int_equal(world.step_downs, 1);
 }
 
+static void a_relief_steps_down_a_consumer_whose_leader_does_not_respond(void **state)
+{
+    const struct plan_step relief = {.kind = DO_RELIEVE,
+                                     .id = "relieve-consumers.APP/ORDERS_MIRROR",
+                                     .account = "APP",
+                                     .stream = "ORDERS_MIRROR",
+                                     .subject = "$JS.API.CONSUMER.LEADER.STEPDOWN.ORDERS_MIRROR.*",
+                                     .values = {{PLAN_RELIEVED, "\"a\""}},
+                                     .value_count = 1};
+    (void)state;
+    world = (struct world){.now_ns = NS_PER_MS, .replicas = 3};
+    run_steps(&(struct run_options){.steps = &relief, .step_count = 1}, &report);
+    assert_int_equal(report.result, RESULT_DONE);
+    assert_int_equal(world.step_downs, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -303,6 +324,7 @@ int main(void)
         cmocka_unit_test(the_temporary_mirror_stays_while_the_permanent_one_lacks_messages),
         cmocka_unit_test(a_deleted_mirror_is_named_without_that_wait),
         cmocka_unit_test(a_relief_waits_for_a_lock_that_the_slow_server_leads),
+        cmocka_unit_test(a_relief_steps_down_a_consumer_whose_leader_does_not_respond),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
