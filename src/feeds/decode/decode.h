@@ -22,8 +22,7 @@
 #define DECODE_STREAMS 50000             /* in one reply */
 #define DECODE_GATEWAYS 4096             /* connections in one reply */
 #define DECODE_PEERS 1024
-#define DECODE_CONSUMERS 5000 /* of one stream */
-#define DECODE_REPLICAS 32    /* other servers of the cluster, in one reply */
+#define DECODE_REPLICAS 32 /* other servers of the cluster, in one reply */
 
 /* What the decoder must know about the request. */
 struct decode_context {

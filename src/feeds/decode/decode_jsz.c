@@ -434,11 +434,10 @@ static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream
                                   .account_key = jsz->account_key,
                                   .stream = stream->name};
     struct evt_readers ephemeral = ordered;
-    int64_t count = 0;
     ephemeral.are_ephemeral = true;
     put_hold(jsz, stream);
     for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
-        if (!jsz_read_consumer(&in, &consumer) || count++ >= DECODE_CONSUMERS) {
+        if (!jsz_read_consumer(&in, &consumer)) {
             continue;
         }
         if (stream->has_mirror) {
@@ -453,7 +452,6 @@ static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream
     }
     put_readers(jsz, &ordered);
     put_readers(jsz, &ephemeral);
-    decode_put_lost(jsz->decode, "consumers of a stream", count - DECODE_CONSUMERS);
 }
 
 /* Only the server that has a consumer lists it. A client recreates an ordered one by itself. */

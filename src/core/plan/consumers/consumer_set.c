@@ -319,6 +319,9 @@ bool consumers_are_sampled(const struct model *model, const char *region, const 
     if (row == NULL || row->region == ROW_NONE || row->raw_config == NULL) {
         return false;
     }
+    if (model->consumer_count >= CONSUMERS_MOST) { /* any stream's may have found no room */
+        return false;
+    }
     if (row->replicas == 1 && row->sample_server != ROW_NONE) {
         return model->servers[row->sample_server].consumers_mono_ns != 0;
     }

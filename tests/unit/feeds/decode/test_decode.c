@@ -496,6 +496,27 @@ static void a_leader_reports_its_deliveries_also_after_the_first_ack(void **stat
     strbuf_destroy(&lines.text);
 }
 
+static void every_consumer_of_a_stream_is_reported(void **state)
+{
+    struct strbuf text;
+    struct lines lines;
+    struct decode_result result;
+    struct event_sink sink = lines_begin(&lines);
+    (void)state;
+    strbuf_init(&text, alloc_heap());
+    strbuf_put(&text, "{\"server\":{\"name\":\"n1\",\"id\":\"NA\"},\"data\":{\"account_details\":[{"
+                      "\"name\":\"APP\",\"stream_detail\":[{\"name\":\"A\",\"consumer_detail\":[");
+    for (int i = 1; i <= 10000; i++) {
+        strbuf_printf(&text, "%s{\"name\":\"c%d\",\"config\":{\"durable_name\":\"c%d\"}}",
+                      i > 1 ? "," : "", i, i);
+    }
+    strbuf_put(&text, "]}]}]}}");
+    decode_named("jsz_configs", text.text, text.length, &sink, &result);
+    assert_non_null(strstr(lines.text.text, "\"consumer\":\"c10000\""));
+    strbuf_destroy(&lines.text);
+    strbuf_destroy(&text);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -506,6 +527,7 @@ int main(void)
         cmocka_unit_test(sequences_are_exact),
         cmocka_unit_test(redeliveries_of_a_consumer_are_reported),
         cmocka_unit_test(a_leader_reports_its_deliveries_also_after_the_first_ack),
+        cmocka_unit_test(every_consumer_of_a_stream_is_reported),
         cmocka_unit_test(a_peer_without_a_name_is_no_server),
         cmocka_unit_test(the_peers_of_a_moving_stream_are_no_servers_of_this_region),
         cmocka_unit_test(broken_reply_is_said_and_incomplete),

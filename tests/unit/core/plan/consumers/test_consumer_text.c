@@ -102,6 +102,17 @@ static void consumers_that_were_not_sampled_are_unknown(void **state)
     expect_text("consumers", READY_UNKNOWN, "rg1");
 }
 
+static void consumers_beyond_the_models_limit_are_unknown(void **state)
+{
+    (void)state;
+    for (int i = 0; i <= CONSUMERS_MOST; i++) {
+        char name[8];
+        (void)snprintf(name, sizeof(name), "c%d", i);
+        post_consumer(name, 5, "{\"durable_name\":\"c\"}");
+    }
+    expect_text("consumers", READY_UNKNOWN, "its consumers were not sampled");
+}
+
 static void the_reader_of_a_mirror_in_the_primary_is_named(void **state)
 {
     (void)state;
@@ -139,6 +150,7 @@ int main(void)
         TEST(replaced_values_are_a_warning_with_an_amount),
         TEST(all_that_are_left_out_are_named_and_ten_of_the_others),
         TEST(consumers_that_were_not_sampled_are_unknown),
+        TEST(consumers_beyond_the_models_limit_are_unknown),
         TEST(the_reader_of_a_mirror_in_the_primary_is_named),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
