@@ -244,17 +244,18 @@ def fetch(site, stream, consumer, count):
 
 def kinds(farshore):
     """Streams and consumers whose settings no mirror has. Each consumer gets exactly what it had not acknowledged."""
-    origins = {"EVENTS": {"subjects": ["events.>"], "retention": "interest"}, "TASKS": {"subjects": ["tasks.>"], "retention": "workqueue"},
+    origins = {"EVENTS": {"subjects": ["events.>"], "retention": "interest"},
+               "TASKS": {"subjects": ["tasks.a.*", "tasks.b.*"], "retention": "workqueue"},
                "LOG": {"subjects": ["log.>"], "first_seq": 500, "max_msgs": 1000}, "OLD": {"subjects": ["old.>"]}}
-    consumers = {("EVENTS", "fast"): ({}, 8), ("EVENTS", "slow"): ({}, 3), ("TASKS", "a"): ({"filter_subject": "tasks.a"}, 4),
-                 ("TASKS", "b"): ({"filter_subject": "tasks.b"}, 1), ("LOG", "odd"): ({"filter_subject": "log.b"}, 2),
+    consumers = {("EVENTS", "fast"): ({}, 8), ("EVENTS", "slow"): ({}, 3), ("TASKS", "a"): ({"filter_subject": "tasks.a.*"}, 4),
+                 ("TASKS", "b"): ({"filter_subject": "tasks.b.*"}, 1), ("LOG", "odd"): ({"filter_subject": "log.b.*"}, 2),
                  ("LOG", "recent"): ({"deliver_policy": "new"}, 6), ("LOG", "idle"): ({}, 0)}
     with Deployment(farshore, origins=origins, consumers={key: config for key, (config, _) in consumers.items()}) as site:
         site.ask("CONSUMER.DURABLE.CREATE.LOG_MIRROR.reader",
                  {"stream_name": "LOG_MIRROR", "config": {"durable_name": "reader", "ack_policy": "explicit"}})
         for name in origins:
             for n in range(10):
-                site.publish(f"{name.lower()}.{'ab'[n % 2]}", [n], "east")
+                site.publish(f"{name.lower()}.{'ab'[n % 2]}.new", [n], "east")
         site.wait_until_mirrored()
         site.ask("STREAM.UPDATE.OLD", {**site.info("OLD")["config"], "sealed": True})
         taken = {key: fetch(site, *key, count) if count else [] for key, (_, count) in consumers.items()}
