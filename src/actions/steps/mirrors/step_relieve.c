@@ -2,6 +2,7 @@
  * step_relieve.c - RELIEVE: step down a stream's leader, or those of its consumers, until one server has none.
  *
  * Facts: a leader that steps down names a follower, which usually wins, but the old one may be elected again.
+ *        It names the request's preferred server, and refuses if that is itself or no member.
  *        A group with one replica reports success, and nothing happens.
  * Rules: each step-down follows a read that shows the server as the leader, or that gets no reply: only
  *        the leader replies, so silence points to the slow server.
@@ -111,6 +112,19 @@ static enum step_check check_relieved(struct step_ctx *ctx)
     return is_of_consumers(ctx) ? check_consumers(ctx) : check_stream(ctx);
 }
 
+/* A consumer may have fewer replicas than its stream. */
+static bool may_have_successor(const struct step_ctx *ctx, struct json_span info)
+{
+    char successor[SERVER_NAME_BYTES] = "";
+    (void)json_get_text(step_body(ctx), "placement.preferred", successor, sizeof(successor));
+    for (struct json_list list = json_list(info, "cluster.replicas"); json_list_object(&list);) {
+        if (json_is_text(list.item, "name", successor)) {
+            return true;
+        }
+    }
+    return is_silent(info);
+}
+
 static enum fs_status step_down_consumer(struct step_ctx *ctx, struct json_span row, void *context,
                                          struct err *err)
 {
@@ -122,8 +136,9 @@ static enum fs_status step_down_consumer(struct step_ctx *ctx, struct json_span 
     if (!is_named || !(can_move(ctx, row) || is_silent(row))) {
         return ST_OK;
     }
+    const char *body = may_have_successor(ctx, row) ? ctx->step->body : NULL;
     enum fs_status status = step_change(
-        ctx, JS_SUBJECT(JS_CONSUMER_STEPDOWN, ctx->step->stream, name), NULL, &reply, err);
+        ctx, JS_SUBJECT(JS_CONSUMER_STEPDOWN, ctx->step->stream, name), body, &reply, err);
     if (status == ST_OK && reply.is_denied) {
         status = err_set(err, ST_REFUSED, "%s", reply.text);
     }

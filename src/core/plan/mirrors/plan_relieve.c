@@ -9,6 +9,7 @@
  */
 #include "core/plan/logins/plan_accounts.h"
 #include "core/plan/plan_impl.h"
+#include "core/util/versions.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_relief.h"
 #include "plan_leader.h"
@@ -57,10 +58,23 @@ static void note_stay(struct relief_ctx *relief, enum stay why, const char *name
     }
 }
 
+/* A leader would otherwise choose any follower, so a repeated step-down could hand the group back.
+ * NULL before 2.11, which rejects a body. */
+static const char *name_successor(struct plan_ctx *ctx, uint32_t index)
+{
+    char successor[RAFT_NAME_BYTES];
+    if (versions_all_from(ctx->model, ROW_NONE, 2, 11, 0) != TRI_YES ||
+        !view_relief_successor(ctx->model, index, ctx->plan->relief.server, successor)) {
+        return NULL;
+    }
+    return PLAN_JSON(ctx->plan, JSON_NESTED("placement", JSON_TEXT("preferred", successor)));
+}
+
 /* False, and no step is added, if the login is known to lack a permission for it. */
-static bool add_step(struct relief_ctx *relief, const struct stream_row *row, bool is_of_consumers)
+static bool add_step(struct relief_ctx *relief, uint32_t index, bool is_of_consumers)
 {
     struct plan_ctx *ctx = relief->ctx;
+    const struct stream_row *row = &ctx->model->streams[index];
     struct plan *plan = ctx->plan;
     const char *id = JOIN(plan, is_of_consumers ? "relieve-consumers." : "relieve.", row->account,
                           "/", row->stream);
@@ -73,6 +87,7 @@ static bool add_step(struct relief_ctx *relief, const struct stream_row *row, bo
     step->stream = plan_keep(plan, row->stream);
     step->subject = is_of_consumers ? JOIN(plan, JS_CONSUMER_STEPDOWN, row->stream, ".*")
                                     : JOIN(plan, JS_STREAM_STEPDOWN, row->stream);
+    step->body = name_successor(ctx, index);
     step->undo = "nothing to undo";
     step_add_text(plan, step, PLAN_RELIEVED, plan->relief.server);
     if (!plan->has_failed && plan_find_denied(ctx, step, 1) != NULL) {
@@ -95,9 +110,9 @@ static void add_stream(struct relief_ctx *relief, uint32_t index)
                   row->stream);
     } else if (plan_lacks_login(ctx->model, &ctx->facts->logins, row->account)) {
         note_stay(relief, STAY_NO_LOGIN, row->stream);
-    } else if (!add_step(relief, row, false)) {
+    } else if (!add_step(relief, index, false)) {
         note_stay(relief, STAY_DENIED, row->stream);
-    } else if (row->consumers > 0 && !add_step(relief, row, true)) {
+    } else if (row->consumers > 0 && !add_step(relief, index, true)) {
         note_stay(relief, STAY_CONSUMERS, row->stream);
     }
 }

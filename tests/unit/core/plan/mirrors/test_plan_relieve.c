@@ -57,6 +57,29 @@ static void every_stream_with_a_replica_on_the_server_has_steps(void **state)
     plan_destroy(plan);
 }
 
+/* Otherwise a repeated step-down can hand the group back to the relieved server. */
+static void a_step_down_names_a_healthy_successor_where_servers_take_one(void **state)
+{
+    (void)state;
+    begin();
+    report("ORDERS", "rg1-n2", "leader:rg1-n2 offline:rg1-n1 current:rg1-n3", 2);
+    struct plan *plan = make("rg1-n2", &plan_world_told);
+    assert_non_null(plan->steps[1].body);
+    assert_string_equal(plan->steps[1].body, "{\"placement\":{\"preferred\":\"rg1-n3\"}}");
+    assert_string_equal(plan->steps[2].body, plan->steps[1].body);
+    plan_destroy(plan);
+}
+
+static void a_step_down_before_2_11_has_no_body(void **state)
+{
+    (void)state;
+    plan_world_begin("2.10.29", 7);
+    report("ORDERS", "rg1-n2", "leader:rg1-n2 current:rg1-n1 current:rg1-n3", 0);
+    struct plan *plan = make("rg1-n2", &plan_world_told);
+    assert_null(plan->steps[1].body);
+    plan_destroy(plan);
+}
+
 static void the_plan_names_what_cannot_move(void **state)
 {
     (void)state;
@@ -133,6 +156,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEST(every_stream_with_a_replica_on_the_server_has_steps),
+        TEST(a_step_down_names_a_healthy_successor_where_servers_take_one),
+        TEST(a_step_down_before_2_11_has_no_body),
         TEST(the_plan_names_what_cannot_move),
         TEST(a_login_that_may_not_step_consumers_down_still_moves_the_streams),
         TEST(the_phrase_and_the_hash_depend_only_on_the_server),
