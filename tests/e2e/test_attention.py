@@ -28,6 +28,8 @@ CALM = r"\A.*\n *all 3 regions are OK for (?!00:0)[\d:]+ *\n"
 # What an amber headline may say from the failover's end to the failback's.
 EXPECTED = (r"(rg1 (is )?(DOWN|DEGRADED)( for)? [\d:]+|watching rg\d)(, .*)?|OK in \w+|rg1 is back|checking that .*|confidence \w+"
             r"|failed over( to rg2)?(, unprotected)?|failing back to rg1|.* stranded.*|(all )?3 regions (are )?OK( for [\d:]+)?")
+# The first sign of life withdraws DOWN. Servers with many streams need a moment longer until they reply.
+STARTING = r"rg1 (\(primary\) )?is SUSPECT( for 00:0\d,|; it was DOWN)"
 
 
 def without_colours(text):
@@ -137,7 +139,7 @@ class Attention(incident.Incident):
     def expect_calm(self, since, failed_back):
         for screen in (self.console, self.colleague, self.wall):
             with self.subTest(screen.name):
-                self.assertEqual(screen.headlines(RED, since)[:5], [])
+                self.assertEqual([line for line in screen.headlines(RED, since) if not re.search(STARTING, line)][:5], [])
         for screen in (self.console, self.colleague):
             with self.subTest(screen.name):
                 texts = {part for line in screen.headlines(AMBER, since) for part in re.split("  +", line)}
@@ -166,10 +168,12 @@ class Attention(incident.Incident):
         time.sleep(60)
         self.expect_calm(failed_over, failed_back)
         news = [text for text in self.slack()[posted:] if not re.search(r"The (reconcile|failback) .*(has started|is DONE)", text)]
-        self.assertEqual([re.findall(r"Region (\w+) \S+ is (\w+)", text) for text in news], [[("rg1", "DEGRADED")], [("rg1", "OK")]], news)
+        starting = int(bool(news and re.search(STARTING, news[0])))
+        verdicts = [re.findall(r"Region (\w+) \S+ is (\w+)", text) for text in news[starting:]]
+        self.assertEqual(verdicts, [[("rg1", "DEGRADED")], [("rg1", "OK")]], news)
         runs = sum("is DONE" in text for text in self.slack()[posted:])
         for of_return in (self.console.bells() - bells[0] - runs, self.colleague.bells() - bells[1]):
-            self.assertIn(of_return, (2, 3))  # its two verdicts, and the check of its old streams if that begins later
+            self.assertIn(of_return, range(2, 4 + starting))  # its verdicts, and the check of its old streams if that begins later
         self.expect_outage_in_log()
         (recording,) = glob.glob(os.path.join(self.folder, "colleague", "farshore", "recordings", "*.frec"))
         self.assertNotIn("Other incidents", PostMortem(self, incident.PROGRAM, recording).text)
