@@ -95,6 +95,9 @@ static void take_report(const struct step_ctx *ctx, struct json_span report,
     if (replica.length > 0) {
         add_heard(ctx, json_get(replica, "cluster"), heard);
         take_replica(server, replica, out);
+        if (json_u64(report, "data.api.level") > 0) {
+            text_copy(out->successor, sizeof(out->successor), server);
+        }
     }
 }
 

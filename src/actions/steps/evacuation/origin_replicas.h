@@ -16,11 +16,12 @@ struct server_names {
 
 struct origin_replicas {
     struct server_names responding, holding; /* the latter have a replica */
-    char unfenced[JSZ_NAME_BYTES]; /* a server whose replica lacks the fence; "" if none */
-    char late[JSZ_NAME_BYTES];     /* a server that others hear from, and that has not reported */
-    bool has_leader, is_quorum;    /* among the replicas that have reported */
-    bool may_be_cut_off;           /* the replicas that have not reported may be a quorum */
-    uint64_t last_seq, leader_seq; /* the highest of any replica, and the leader's */
+    char unfenced[JSZ_NAME_BYTES];  /* a server whose replica lacks the fence; "" if none */
+    char late[JSZ_NAME_BYTES];      /* a server that others hear from, and that has not reported */
+    char successor[JSZ_NAME_BYTES]; /* one that has reported a replica; "" before 2.11 */
+    bool has_leader, is_quorum;     /* among the replicas that have reported */
+    bool may_be_cut_off;            /* the replicas that have not reported may be a quorum */
+    uint64_t last_seq, leader_seq;  /* the highest of any replica, and the leader's */
 };
 
 /* YES, or NO_RESPONSE without a meta leader. It waits a few seconds for each server that is alive.

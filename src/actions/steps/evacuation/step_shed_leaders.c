@@ -6,21 +6,26 @@
  * Rules: the step never fails, because the drain does not depend on it.
  * See:   actions/steps/mirrors/step_relieve.c; core/plan/promotion/plan_evacuate.c
  */
+#include "farshore/core/util/small_json.h"
 #include "origin_replicas.h"
 
-static bool relieve(const struct step_ctx *ctx, const char *server, const char *subject)
+static bool relieve(const struct step_ctx *ctx, const struct origin_replicas *replicas,
+                    const char *subject)
 {
     const struct step_ops *ops = step_ops_of(DO_RELIEVE);
     struct api_reply reply = {0};
     struct strbuf name;
     strbuf_init(&name, alloc_heap());
-    strbuf_put_json(&name, server);
+    strbuf_put_json(&name, replicas->late);
     struct plan_step step = *ctx->step;
     step.kind = DO_RELIEVE;
     step.subject = subject;
     step.values[0] = (struct plan_value){PLAN_RELIEVED, name.text};
     step.value_count = 1;
+    const char *body =
+        JSON_BODY(JSON_NESTED("placement", JSON_TEXT("preferred", replicas->successor)));
     struct step_ctx own = *ctx;
+    own.body = replicas->successor[0] != '\0' ? body : NULL;
     own.step = &step;
     own.api = api_for_step(ctx->api, DO_RELIEVE);
     bool is_done = step_begin(&own, NULL) == ST_OK &&
@@ -42,9 +47,8 @@ static enum fs_status execute_shed(struct step_ctx *ctx, struct api_reply *reply
         return step_done(reply, "no leader has to move");
     }
     bool has_moved =
-        replicas.has_leader || relieve(ctx, replicas.late, JS_SUBJECT(JS_STREAM_STEPDOWN, stream));
-    has_moved =
-        relieve(ctx, replicas.late, JS_SUBJECT(JS_CONSUMER_STEPDOWN, stream, "*")) && has_moved;
+        replicas.has_leader || relieve(ctx, &replicas, JS_SUBJECT(JS_STREAM_STEPDOWN, stream));
+    has_moved = relieve(ctx, &replicas, JS_SUBJECT(JS_CONSUMER_STEPDOWN, stream, "*")) && has_moved;
     return step_done(reply, "%.200s is slow, and %s", replicas.late,
                      has_moved ? "leads neither the stream nor a consumer"
                                : "may still be a leader");

@@ -13,6 +13,7 @@
 #include "actions/steps/step.h"
 #include "actions/steps/step_each.h"
 #include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/plan/plan_relieve.h"
 
 #define SERVER_NAME_BYTES 256
 
@@ -136,7 +137,7 @@ static enum fs_status step_down_consumer(struct step_ctx *ctx, struct json_span 
     if (!is_named || !(can_move(ctx, row) || is_silent(row))) {
         return ST_OK;
     }
-    const char *body = may_have_successor(ctx, row) ? ctx->step->body : NULL;
+    const char *body = may_have_successor(ctx, row) ? ctx->body : NULL;
     enum fs_status status = step_change(
         ctx, JS_SUBJECT(JS_CONSUMER_STEPDOWN, ctx->step->stream, name), body, &reply, err);
     if (status == ST_OK && reply.is_denied) {
@@ -146,15 +147,28 @@ static enum fs_status step_down_consumer(struct step_ctx *ctx, struct json_span 
     return status;
 }
 
-static enum fs_status step_down(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status step_down_consumers(struct step_ctx *ctx, struct err *err)
 {
     const struct step_relieve *relieve = ctx->state;
-    if (!is_of_consumers(ctx)) {
-        return step_send(ctx, reply, err);
-    }
     const struct step_rows rows = {.rows = json_span_buf(&relieve->consumers),
                                    .work = step_down_consumer};
     return step_each_row(ctx, &rows, err);
+}
+
+/* A slow server handles requests in order, and may fall further behind all the time. So the consumers'
+ * first step-downs do not wait for the stream's result. Their own step confirms them. */
+static enum fs_status step_down(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    const struct step_relieve *relieve = ctx->state;
+    if (is_of_consumers(ctx)) {
+        return step_down_consumers(ctx, err);
+    }
+    enum fs_status status = step_send(ctx, reply, err);
+    if (status == ST_OK && step_has_planned(ctx, PLAN_WITH_CONSUMERS) && !relieve->has_consumers &&
+        check_consumers(ctx) == STEP_CHECK_NO) {
+        (void)step_down_consumers(ctx, &(struct err){0});
+    }
+    return status;
 }
 
 /* A refusal is read back too, because an election may have come between the read and the request. */

@@ -7,6 +7,8 @@
  *        What cannot move is named, and holds up nothing else.
  * See:   step_relieve.c; docs/tasks/repair.md "Relieve a server"; tests/unit/core/plan/mirrors/test_plan_relieve.c
  */
+#include "farshore/core/plan/plan_relieve.h"
+
 #include "core/plan/logins/plan_accounts.h"
 #include "core/plan/plan_impl.h"
 #include "core/util/versions.h"
@@ -114,6 +116,9 @@ static void add_stream(struct relief_ctx *relief, uint32_t index)
         note_stay(relief, STAY_DENIED, row->stream);
     } else if (row->consumers > 0 && !add_step(relief, index, true)) {
         note_stay(relief, STAY_CONSUMERS, row->stream);
+    } else if (row->consumers > 0 && !ctx->plan->has_failed) {
+        step_add_bool(ctx->plan, &ctx->plan->steps[ctx->plan->step_count - 2], PLAN_WITH_CONSUMERS,
+                      true);
     }
 }
 

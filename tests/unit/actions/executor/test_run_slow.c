@@ -14,6 +14,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/move_copy.h"
+#include "farshore/core/plan/plan_relieve.h"
 #include "farshore/core/plan/relocate.h"
 
 #define COPY "FARSHORE_COPY_rg1_ORDERS"
@@ -29,7 +30,7 @@ static struct world {
     int replicas;          /* of the mirror */
     bool are_step_downs_unanswered;
     bool loses_mirror; /* once the temporary one is deleted */
-    int step_downs, deletes;
+    int step_downs, consumer_step_downs, deletes;
 } world;
 
 static struct run_report report;
@@ -95,7 +96,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     } else if (strstr(request->subject, "NAMES") != NULL) {
         strbuf_put(&reply->body, "{\"total\":1,\"limit\":1024,\"streams\":[\"" COPY "\"]}");
     } else if (strstr(request->subject, "CONSUMER.LIST") != NULL) {
-        strbuf_put(&reply->body, world.step_downs == 0
+        strbuf_put(&reply->body, world.consumer_step_downs == 0
                                      ? "{\"total\":1,\"missing\":[\"reader\"]}"
                                      : "{\"total\":1,\"consumers\":[{\"name\":\"reader\","
                                        "\"cluster\":{\"leader\":\"b\",\"replicas\":[]}}]}");
@@ -124,6 +125,11 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     }
     if (strstr(request->subject, "STREAM.UPDATE.MOVED") != NULL) {
         is_stopping = true;
+        reply->outcome = OUTCOME_OK;
+        return ST_OK;
+    }
+    if (strstr(request->subject, "CONSUMER.LEADER.STEPDOWN.ORDERS_MIRROR.reader") != NULL) {
+        world.consumer_step_downs++;
         reply->outcome = OUTCOME_OK;
         return ST_OK;
     }
@@ -309,7 +315,26 @@ static void a_relief_steps_down_a_consumer_whose_leader_does_not_respond(void **
     world = (struct world){.now_ns = NS_PER_MS, .replicas = 3};
     run_steps(&(struct run_options){.steps = &relief, .step_count = 1}, &report);
     assert_int_equal(report.result, RESULT_DONE);
+    assert_int_equal(world.consumer_step_downs, 1);
+}
+
+/* A slow server answers in order, and falls further behind with each minute. */
+static void a_relief_sends_the_consumers_step_downs_with_their_streams(void **state)
+{
+    const struct plan_step relief = {
+        .kind = DO_RELIEVE,
+        .id = "relieve.APP/ORDERS_MIRROR",
+        .account = "APP",
+        .stream = "ORDERS_MIRROR",
+        .subject = "$JS.API.STREAM.LEADER.STEPDOWN.ORDERS_MIRROR",
+        .values = {{PLAN_RELIEVED, "\"a\""}, {PLAN_WITH_CONSUMERS, "true"}},
+        .value_count = 2};
+    (void)state;
+    world = (struct world){.now_ns = NS_PER_MS, .replicas = 3};
+    run_steps(&(struct run_options){.steps = &relief, .step_count = 1}, &report);
+    assert_int_equal(report.result, RESULT_DONE);
     assert_int_equal(world.step_downs, 1);
+    assert_int_equal(world.consumer_step_downs, 1);
 }
 
 int main(void)
@@ -325,6 +350,7 @@ int main(void)
         cmocka_unit_test(a_deleted_mirror_is_named_without_that_wait),
         cmocka_unit_test(a_relief_waits_for_a_lock_that_the_slow_server_leads),
         cmocka_unit_test(a_relief_steps_down_a_consumer_whose_leader_does_not_respond),
+        cmocka_unit_test(a_relief_sends_the_consumers_step_downs_with_their_streams),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
