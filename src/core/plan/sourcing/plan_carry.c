@@ -133,10 +133,10 @@ static bool needs_newest(const struct plan_stream *stream)
 
 static bool has_fixed_consumer(const struct plan_stream *stream)
 {
+    bool can_reset = json_is_true(facts_of(stream), "can_reset");
     for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
          json_list_object(&rows);) {
-        if (!json_is_true(facts_of(stream), "can_reset") ||
-            !carry_can_reset(json_get(rows.item, "config"))) {
+        if (!can_reset || !carry_can_reset(json_get(rows.item, "config"))) {
             return true;
         }
     }
