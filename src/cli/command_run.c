@@ -127,12 +127,10 @@ static void put_resume(const struct options *options, const char *run, struct st
 }
 
 /* The plan that does the rest without the streams that stopped the run; nothing if none would help. */
-static void put_replan(const struct options *options, const struct live_run_end *end,
-                       struct strbuf *out)
+static void put_replan(const struct live_run_end *end, struct strbuf *out)
 {
     if (end->plan != NULL && end->stop->except[0] != '\0') {
         plan_put_except_command(end->plan, end->stop->except, out);
-        command_put_config(options->config, out);
     }
 }
 
@@ -233,7 +231,7 @@ static void print_end(struct run_command *cmd, const struct live_run_end *end)
     strbuf_init(&replan, alloc_heap());
     if (end->result == RESULT_STOPPED) {
         put_resume(cmd->options, end->run, &resume);
-        put_replan(cmd->options, end, &replan);
+        put_replan(end, &replan);
     }
     if (cmd->options->json) {
         put_end_json(end, gap, resume.length > 0 ? resume.text : NULL,
