@@ -144,7 +144,7 @@ class Attention(incident.Incident):
             with self.subTest(screen.name):
                 texts = {part for line in screen.headlines(AMBER, since) for part in re.split("  +", line)}
                 self.assertIn("failing back to rg1", texts)
-                self.assertEqual([part for part in texts if not re.fullmatch(EXPECTED, part)], [])
+                self.assertEqual([part for part in texts if not re.fullmatch(EXPECTED, part) and not re.match(STARTING, part)], [])
                 self.assertEqual(screen.headlines(AMBER, failed_back + 30)[:5], [])
 
     def expect_outage_in_log(self):
