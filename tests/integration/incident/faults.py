@@ -265,7 +265,9 @@ def pick_link(seed):
 def pick_fields(seed):
     """The fields of a seed that is given alone. A third of all seeds have a sick region: 5 in 11 of those without a link's fault."""
     dice = random.Random(f"sickness {seed}")
-    return pick_link(seed) or ({"sick": dice.choice(SICKNESSES)} if dice.random() < 5 / 11 else {})
+    fields = pick_link(seed) or ({"sick": dice.choice(SICKNESSES)} if dice.random() < 5 / 11 else {})
+    # After a whole day, the pods' declarations put a server with a slow disk minutes behind. Only stopping it helps then.
+    return {**fields, "pods": False} if fields.get("sick") == "slow_disk" else fields
 
 
 def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants="yes", starve="no", day="yes",

@@ -150,7 +150,6 @@ class Responder:
         self.after_rescue = None  # called once, while the next run that has a rescue waits after that step
         self.traps = []  # they fire in this order
         self.struck = None  # the run that the fault hit, until its goal is reached
-        self.may_stop = False  # a sickness may stop the next run, which then counts as struck
 
     def is_explained(self, guard, stream):
         configs = {entry["name"]: config_of(entry) for entry in self.site.streams + self.site.tenants.entries}
@@ -228,8 +227,6 @@ class Responder:
         if run.code != DONE and self.site.starvation.has_struck_since(began):
             self.site.note("the run has stopped after starvation: " + " ".join(run.text.split())[-600:])
             self.refusals["a stopped run after starvation"] += 1
-        elif run.code != DONE and self.may_stop:
-            self.struck = run
         elif run.code != DONE and not self.struck:
             sys.exit(f"a run has stopped without a fault: {run.title}\n{run.text}")
         return True

@@ -148,10 +148,7 @@ class SlowDiskStory(RecoveryStory):
                                    f"-einject=pwrite64:delay_exit={SLOW_WRITE_MS}ms", f"-p{site.running[slow].pid}"],
                                   preexec_fn=die_with_parent)
         site.children.append(tracer)
-        # The declarations of restarting pods put the server minutes behind, and it keeps winning elections of consumers.
-        self.responder.may_stop = self.schedule.pods
         self.take("relieve")
-        self.responder.may_stop = False
         check("ORDERS has another leader", site.info("ORDERS")["cluster"]["leader"] != slow)
         self.expect_working(stuck)
         tracer.kill()
