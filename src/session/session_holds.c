@@ -494,7 +494,7 @@ static void tick_holds(void *context, const struct feed_env *env)
         if (clock_mono_ns() - listener->stopped_ns >= CLOSE_NS) {
             (void)disconnect_holds(holds, 0);
         }
-    } else if (region != listener->region) {
+    } else if (region == NULL || region != listener->region) {
         stop_listening(listener);
     } else {
         follow_model(holds);

@@ -47,6 +47,7 @@ static struct ready_stream *find_origin(const struct model *model, struct ready_
             ? ready_find_stream_in(out, forecast_primary(model), view_account_key(model, account),
                                    stream)
             : NULL;
+    /* NOLINTNEXTLINE(clang-analyzer-core.NullPointerArithm): a row was found in that array */
     return row != NULL ? &out->streams[row - out->streams] : NULL;
 }
 

@@ -374,7 +374,7 @@ bool feed_is_new_push(struct nats_feed *feed, const char *server_id, uint64_t se
 bool feed_is_latest_listing(void *feed, const struct jsz_server *server);
 bool feed_is_new_advisory(struct nats_feed *feed, uint64_t identity);
 void feed_add_origin(struct nats_feed *feed, const char *account, const char *stream);
-bool feed_is_origin(void *feed, const char *account, const char *stream);
+bool feed_is_origin(void *context, const char *account, const char *stream);
 
 /* Servers that have answered, by name and by id. The context is a region. */
 void feed_add_server(struct nats_feed *feed, const char *name);

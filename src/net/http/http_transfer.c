@@ -41,7 +41,7 @@ static bool set_long(CURL *easy, CURLoption option, long value)
 static bool set_limits(struct http_transfer *transfer)
 {
     CURL *easy = transfer->easy;
-    long timeout_ms = (long)((transfer->timeout_ns + NS_PER_MS - 1) / NS_PER_MS);
+    long timeout_ms = (transfer->timeout_ns + NS_PER_MS - 1) / NS_PER_MS;
     return set_long(easy, CURLOPT_TIMEOUT_MS, timeout_ms > 0 ? timeout_ms : 1) &&
            set_long(easy, CURLOPT_NOSIGNAL, 1) && set_long(easy, CURLOPT_QUICK_EXIT, 1) &&
            set_long(easy, CURLOPT_FRESH_CONNECT, 1) && set_long(easy, CURLOPT_FORBID_REUSE, 1) &&

@@ -21,7 +21,8 @@ static int paste(const char *command, char **words)
     strbuf_init(&script, alloc_heap());
     strbuf_put(&script, "farshore() { printf '%s\\n' farshore \"$@\"; }; ");
     strbuf_put(&script, command);
-    FILE *shell = popen(script.text, "r"); /* NOLINT(cert-env33-c): the shell is what is tested */
+    /* NOLINTNEXTLINE(cert-env33-c,bugprone-command-processor): the shell is what is tested */
+    FILE *shell = popen(script.text, "r");
     assert_non_null(shell);
     printed[fread(printed, 1, sizeof(printed) - 1, shell)] = '\0';
     assert_int_equal(pclose(shell), 0);
