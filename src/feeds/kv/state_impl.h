@@ -149,6 +149,7 @@ struct state_store {
     int64_t away_ns;    /* when it was last connected */
     int64_t bulk_bytes; /* of the last round */
     int64_t sampled_ns; /* when the first consumer that is not saved yet was reported; 0 none */
+    int64_t consumers_due_ns;       /* when the consumers may be written again */
     int64_t positions_due_ns;       /* when the positions may be written again */
     int64_t kube_due_ns;            /* when the workloads may be written again */
     uint64_t changes, bulk_changes; /* of the model, when they were written */

@@ -6,8 +6,9 @@
  *        written them. The other values follow, each after the last one's ack. If the heartbeat is
  *        rejected, it is read: the observer that started last continues, and the other stands by.
  *        After each sample of the consumers, a short round writes only the heartbeat and the positions.
- * Rules: at most RATE bytes a second on average, so large deployments are written less often. An
- *        observer without contact to any server writes nothing, so that another can take over.
+ * Rules: at most RATE bytes a second on average, so large deployments are written less often. The consumers,
+ *        the positions and the workloads have rates of their own, so that they do not hold back the streams.
+ *        An observer without contact to any server writes nothing, so that another can take over.
  * See:   include/farshore/feeds/state_store.h; docs/develop/stored-formats.md "State bucket"
  */
 #include <stdio.h>
@@ -138,6 +139,7 @@ static void encode_key(struct state_store *store, enum state_key key)
         break;
     case STATE_CONSUMERS:
         hand_over_emit(store->model, HAND_OVER_CONSUMERS, &sink);
+        store->consumers_due_ns = store->round_ns;
         break;
     case STATE_APPLICATIONS:
         hand_over_emit(store->model, HAND_OVER_APPLICATIONS, &sink);
@@ -182,6 +184,8 @@ static bool put_part(struct state_store *store)
     int64_t sent_bytes = is_sent ? (int64_t)text.length : 0;
     if (store->next_key == STATE_KUBERNETES) {
         store->kube_due_ns += sent_bytes * NS_PER_S / KUBE_RATE;
+    } else if (store->next_key == STATE_CONSUMERS) {
+        store->consumers_due_ns += sent_bytes * NS_PER_S / RATE;
     } else if (store->next_key == STATE_POSITIONS) {
         store->positions_due_ns += sent_bytes * NS_PER_S / POSITIONS_RATE;
     } else {
@@ -307,6 +311,10 @@ static bool is_in_round(const struct state_store *store, enum state_key key)
     }
     if (key == STATE_KUBERNETES) {
         return store->has_kubernetes && store->round_ns >= store->kube_due_ns;
+    }
+    if (key == STATE_CONSUMERS || key == STATE_POSITIONS) { /* a few are in every round */
+        int64_t due_ns = key == STATE_CONSUMERS ? store->consumers_due_ns : store->positions_due_ns;
+        return due_ns - store->round_ns < NS_PER_S;
     }
     return key != STATE_VERDICTS || store->has_new_history;
 }

@@ -297,6 +297,25 @@ static void the_workloads_skip_rounds_until_they_are_due(void **state)
     assert_true(store->kube_due_ns > store->round_ns);
 }
 
+/* Otherwise a plan would take the streams' configs for outdated. */
+static void many_consumers_do_not_hold_back_the_streams(void **state)
+{
+    (void)state;
+    store->consumers_due_ns = store->positions_due_ns = clock_mono_ns() + 100 * STATE_EVERY_NS;
+    write_round();
+    assert_int_equal(count_requests("$KV.FARSHORE_STATE.streams"), 1);
+    assert_int_equal(count_requests("$KV.FARSHORE_STATE.servers"), 1);
+    assert_int_equal(count_requests("$KV.FARSHORE_STATE.consumers"), 0);
+    assert_int_equal(count_requests("$KV.FARSHORE_STATE.positions"), 0);
+    nats_client_expire_all(store->route.client);
+    passed_ns += 100 * STATE_EVERY_NS;
+    store->is_unsure = false;
+    write_round();
+    assert_int_equal(count_requests("$KV.FARSHORE_STATE.consumers"), 1);
+    assert_int_equal(count_requests("$KV.FARSHORE_STATE.positions"), 1);
+    assert_true(store->consumers_due_ns > store->round_ns);
+}
+
 static void each_domain_is_written_and_has_its_own_role(void **state)
 {
     (void)state;
@@ -443,6 +462,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(
             the_workloads_are_written_and_read_only_where_kubernetes_is_configured, begin, end),
         cmocka_unit_test_setup_teardown(the_workloads_skip_rounds_until_they_are_due, begin, end),
+        cmocka_unit_test_setup_teardown(many_consumers_do_not_hold_back_the_streams, begin, end),
         cmocka_unit_test_setup_teardown(the_server_dates_the_values_of_an_older_observer, begin,
                                         end),
         cmocka_unit_test_setup_teardown(
