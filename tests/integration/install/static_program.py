@@ -43,6 +43,7 @@ def alone(words, files=None, mounts=(), env=None, arch=NATIVE):
         qemu = shutil.which({"arm64": "qemu-aarch64", "amd64": "qemu-x86_64"}[arch])
         libraries = re.findall(r"(/\S+) \(0x", subprocess.run(["ldd", qemu], capture_output=True, text=True, check=False).stdout)
         argv, mounts = [qemu, *argv], [*mounts, *(Mount(path, path) for path in (qemu, *libraries))]
+        env = {**(env or {}), "LD_LIBRARY_PATH": ":".join(sorted({str(pathlib.Path(path).parent) for path in libraries}))}
     return confined(root, argv, mounts=mounts, env={**ENV, **(env or {})}, user=USER, has_proc=arch != NATIVE)
 
 
