@@ -17,8 +17,9 @@
 #include "farshore/core/util/small_json.h"
 
 #define PHASE_BYTES 64
-#define VERIFY_NS (2 * NS_PER_S) /* for a controller that was just resumed to act */
-#define STORE_NS (15 * NS_PER_S) /* for External Secrets to retry a store that failed */
+#define VERIFY_NS (2 * NS_PER_S)  /* for a controller that was just resumed to act */
+#define COMPARE_NS (2 * NS_PER_S) /* for Argo CD to end a comparison that began before a pause */
+#define STORE_NS (15 * NS_PER_S)  /* for External Secrets to retry a store that failed */
 
 __attribute__((format(printf, 3, 4))) static void
 conclude(struct kube_goal *goal, enum kube_goal_state state, const char *format, ...)
@@ -173,8 +174,16 @@ static bool take_keda_pause(struct json_span annotations, struct kube_goal *goal
     return fits;
 }
 
-static void read_pause(const struct kube_step *step, struct json_span object,
-                       struct kube_goal *goal)
+/* Such a comparison still has the old policy, and would heal a scale that it sees. */
+static bool may_still_heal(const struct kube_history *history, struct json_span object)
+{
+    char saved[KUBE_POLICY_BYTES];
+    return history->has_sent && history->waited_ns < COMPARE_NS && read_saved(object, saved) &&
+           json_is_true(json_span_text(saved), "selfHeal");
+}
+
+static void read_pause(const struct kube_step *step, const struct kube_history *history,
+                       struct json_span object, struct kube_goal *goal)
 {
     char earlier[KUBE_POLICY_BYTES];
     enum tri is_needed = needs_pause(step, object, goal);
@@ -193,6 +202,8 @@ static void read_pause(const struct kube_step *step, struct json_span object,
     } else if (is_needed == TRI_NO && kube_step_is_of(step, KUBE_NACK_DEPLOYMENT) &&
                json_u64(object, "status.replicas") > 0) {
         conclude(goal, KUBE_GOAL_PENDING, "NACK's pods have not stopped");
+    } else if (is_needed == TRI_NO && may_still_heal(history, object)) {
+        conclude(goal, KUBE_GOAL_PENDING, "Argo CD may still be comparing the Application");
     } else {
         conclude(goal, is_needed == TRI_YES ? KUBE_GOAL_NEEDS_REQUEST : KUBE_GOAL_REACHED, "%s",
                  state_text(step, is_needed == TRI_NO));
@@ -515,7 +526,7 @@ bool kube_goal_read(const struct kube_step *step, const struct kube_history *his
         return false;
     }
     if (step->kind == DO_KUBE_FREEZE || step->kind == DO_KUBE_HOLD) {
-        read_pause(step, object, out);
+        read_pause(step, history, object, out);
     } else if (step->kind == DO_KUBE_VERIFY) {
         read_verify(step, history, object, out);
     } else if (step->kind == DO_KUBE_UNFREEZE && step->restores_pause &&

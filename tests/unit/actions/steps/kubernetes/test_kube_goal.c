@@ -122,6 +122,18 @@ static void a_freeze_saves_the_policy_that_an_unfreeze_restores(void **state)
            KUBE_GOAL_NEEDS_REQUEST, "");
 }
 
+static void a_self_healing_application_gets_time_to_end_its_comparison(void **state)
+{
+    const char *healed = SAVED("{\\'selfHeal\\':true}");
+    (void)state;
+    expect(DO_KUBE_FREEZE, healed, "'spec':{}", KUBE_GOAL_REACHED, "is off");
+    history.has_sent = true;
+    expect(DO_KUBE_FREEZE, SAVED("{}"), "'spec':{}", KUBE_GOAL_REACHED, "is off");
+    expect(DO_KUBE_FREEZE, healed, "'spec':{}", KUBE_GOAL_PENDING, "may still be comparing");
+    history.waited_ns = 2 * NS_PER_S;
+    expect(DO_KUBE_FREEZE, healed, "'spec':{}", KUBE_GOAL_REACHED, "is off");
+}
+
 #define OPERATION(run) "'operation':{'info':[{'name':'" KUBE_SYNC_INFO "','value':'" run "'}]}"
 #define STATE(run, phase)                                                                          \
     "'status':{'sync':{'status':'Synced'},'operationState':{" OPERATION(                           \
@@ -594,6 +606,7 @@ int main(void)
         TEST(only_the_whole_object_that_was_requested_counts),
         TEST(a_missing_object_is_created_or_ignored_or_a_failure),
         TEST(a_freeze_saves_the_policy_that_an_unfreeze_restores),
+        TEST(a_self_healing_application_gets_time_to_end_its_comparison),
         TEST(a_sync_is_done_only_by_its_own_operation),
         TEST(a_restore_must_complete_from_the_planned_backup),
         TEST(a_refresh_is_done_by_a_change_of_the_status_and_not_by_any_clock),
