@@ -20,7 +20,7 @@ fs_e2e(inputs DEFAULT release)
 fs_e2e(journey QUICK release TIMEOUT 1200) # the failback waits five minutes for the removed server
 fs_e2e(journey_domains)
 fs_e2e(journey_gates)
-fs_e2e(large DEFAULT release)
+fs_e2e(large)
 fs_e2e(manual QUICK release)
 fs_e2e(one_way_out PARTS DEFAULT release:*after_the_plan*)
 fs_e2e(pages)
