@@ -124,7 +124,7 @@ static void apply_consumer(struct model *model, const struct event *any)
         return;
     }
     if (text_equal(event->consumer, QUEUE_HOLD)) {
-        taken_jobs_note_hold(model, &model->streams[stream], event->ack_seq);
+        taken_jobs_note_hold(model, &model->streams[stream], event->ack_seq, event->created_ns);
         return;
     }
     uint32_t consumer = consumer_take(model, stream, event->consumer);

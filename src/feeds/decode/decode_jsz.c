@@ -410,14 +410,14 @@ static void put_hold(const struct jsz *jsz, const struct jsz_stream *stream)
     }
     for (struct json_list rows = json_list(stream->consumers, ""); json_list_object(&rows);) {
         if (json_is_text(rows.item, "name", QUEUE_HOLD)) {
-            const struct evt_consumer hold = {.server = jsz->server,
-                                              .cluster = jsz->cluster,
-                                              .account = jsz->account,
-                                              .account_key = jsz->account_key,
-                                              .stream = stream->name,
-                                              .consumer = QUEUE_HOLD,
-                                              .ack_seq =
-                                                  json_u64(rows.item, "ack_floor.stream_seq")};
+            struct evt_consumer hold = {.server = jsz->server,
+                                        .cluster = jsz->cluster,
+                                        .account = jsz->account,
+                                        .account_key = jsz->account_key,
+                                        .stream = stream->name,
+                                        .consumer = QUEUE_HOLD,
+                                        .ack_seq = json_u64(rows.item, "ack_floor.stream_seq")};
+            (void)json_get_time(rows.item, "created", &hold.created_ns);
             decode_put(jsz->decode, &(struct event){.type = EVT_CONSUMER, .u.consumer = hold});
         }
     }

@@ -175,7 +175,9 @@ def failover(farshore):
         check("the new queue has one window and a hold", site.consumers() == [HOLD, "runner", "window"], site.consumers())
         check("the small queue is created empty", site.region_of("SMALL") == "west" and site.consumers("SMALL") == ["runner"])
         release(site, "after a failover")
-        check("the failover is no alarm", "JOBS TAKEN" not in json.dumps(site.json("status")))
+        status = site.json("status")
+        check("the failover is no alarm", "JOBS TAKEN" not in json.dumps(status),
+              (status["next"], site.ask("CONSUMER.INFO.JOBS." + HOLD)["ack_floor"], site.saved_queue()))
 
 
 if __name__ == "__main__":

@@ -28,8 +28,9 @@
 #define SAME_ROUND_NS (2 * NS_PER_S)
 #define DECLARING_NS (2 * NS_PER_S)    /* from the creation of a queue to that of its consumers */
 #define HOLD_REPORT_NS (30 * NS_PER_S) /* three rounds of a console */
-#define BLUR_NS (2 * NS_PER_S)         /* between what the replicas of a queue report */
-#define LISTS_OF_DELETED 2 /* consumer_row.lists, once a list has left the consumer out */
+#define PARKING_NS (10 * NS_PER_S) /* from a hold's creation until all its replicas are parked */
+#define BLUR_NS (2 * NS_PER_S)     /* between what the replicas of a queue report */
+#define LISTS_OF_DELETED 2         /* consumer_row.lists, once a list has left the consumer out */
 
 static const struct stream_row *find_mirror(const struct model *model,
                                             const struct stream_row *queue)
@@ -71,15 +72,20 @@ const struct stream_row *taken_jobs_holder(const struct model *model,
 
 /* ---- the hold ---- */
 
-void taken_jobs_note_hold(const struct model *model, struct stream_row *queue, uint64_t ack_floor)
-{
-    queue->taken.hold_floor = ack_floor;
-    queue->taken.hold_at_ns = model->at_ns;
-}
-
 static bool has_hold(const struct stream_row *queue)
 {
     return queue->taken.hold_at_ns != 0 && queue->taken.hold_at_ns >= queue->created_ns;
+}
+
+/* A new hold looks armed until its creator has parked it. */
+void taken_jobs_note_hold(const struct model *model, struct stream_row *queue, uint64_t ack_floor,
+                          int64_t created_ns)
+{
+    if (has_hold(queue) || !queue_hold_position(ack_floor).is_armed ||
+        wide_minus(model->at_ns, created_ns) >= PARKING_NS) {
+        queue->taken.hold_floor = ack_floor;
+        queue->taken.hold_at_ns = model->at_ns;
+    }
 }
 
 static bool is_hold_reported(const struct model *model, const struct stream_row *queue)

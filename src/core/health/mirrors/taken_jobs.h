@@ -20,8 +20,9 @@ bool taken_jobs_is_undecided(const struct model *model, const struct stream_row 
 void taken_jobs_note_consumer(struct model *model, const struct consumer_row *row,
                               int64_t created_ns);
 
-/* The queue's hold is reported with this ack floor. */
-void taken_jobs_note_hold(const struct model *model, struct stream_row *queue, uint64_t ack_floor);
+/* The queue's hold is reported with this ack floor. created_ns is 0 if unknown. */
+void taken_jobs_note_hold(const struct model *model, struct stream_row *queue, uint64_t ack_floor,
+                          int64_t created_ns);
 
 /* The floors that the next observer needs to find a release that was not watched; NULL none. */
 const char *taken_jobs_baseline(const struct stream_row *queue);

@@ -11,6 +11,7 @@
 #include "farshore/core/formats/queue_floors.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/health/fate.h"
+#include "farshore/core/health/hold_keeper.h"
 #include "farshore/core/health/view_orphans.h"
 #include "farshore/core/plan/plan.h"
 #include "farshore/core/views/view_copies.h"
@@ -366,6 +367,27 @@ static void a_parked_hold_covers_no_subject(void **state)
     streams[ORIGIN].consumer = NULL;
     pass_with_hold((struct hold_position){0}, 12);
     assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 1);
+}
+
+/* An observer would take it for a release that it has missed, and the queue's old gaps for taken jobs. */
+static void a_hold_that_its_creator_has_yet_to_park_is_not_armed(void **state)
+{
+    struct held_queue held;
+    (void)state;
+    begin_queue("{\"ack_policy\":\"explicit\"}");
+    struct event event = {.type = EVT_CONSUMER,
+                          .u.consumer = {.server = "rg1-n1",
+                                         .cluster = "rg1",
+                                         .account = "APP",
+                                         .stream = "ORDERS",
+                                         .consumer = QUEUE_HOLD,
+                                         .created_ns = world.at_ns}};
+    world_post(&world, &event);
+    assert_false(view_held_queue(world.model, &(size_t){0}, &held));
+    pass(11);
+    world_post(&world, &event);
+    assert_true(view_held_queue(world.model, &(size_t){0}, &held));
+    assert_true(held.hold.is_armed);
 }
 
 /* The consumers of orders.a and orders.b. One that was never created does not exist. */
@@ -829,6 +851,7 @@ int main(void)
         TEST(a_mirror_that_has_taken_jobs_is_not_offered_for_erasing),
         TEST(nothing_is_erased_or_renewed_until_a_release_is_audited),
         TEST(a_parked_hold_covers_no_subject),
+        TEST(a_hold_that_its_creator_has_yet_to_park_is_not_armed),
         TEST(each_subject_keeps_the_floor_of_its_first_deleted_consumer),
         TEST(a_consumer_that_finished_no_job_gets_all_its_jobs_back),
         TEST(a_consumer_that_was_recreated_without_a_loss_keeps_its_floor),
