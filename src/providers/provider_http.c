@@ -249,3 +249,13 @@ void provider_put_json(struct strbuf *out, const char *json, size_t length)
         i += bytes > 0 ? bytes : 1;
     }
 }
+
+/* A line feed can only be whitespace between the values. */
+void provider_put_json_line(struct strbuf *out, const char *json, size_t length)
+{
+    size_t begin = out->length;
+    provider_put_json(out, json, length);
+    for (size_t i = begin; i < out->length; i++) {
+        out->text[i] = out->text[i] == '\n' ? ' ' : out->text[i];
+    }
+}

@@ -60,4 +60,7 @@ void provider_set_outcome(const struct http_call_answer *answer, const char *why
 /* Append untrusted JSON with all non-ASCII escaped, so that it is equivalent but safe to show. */
 void provider_put_json(struct strbuf *out, const char *json, size_t length);
 
+/* The same, on one line. */
+void provider_put_json_line(struct strbuf *out, const char *json, size_t length);
+
 #endif

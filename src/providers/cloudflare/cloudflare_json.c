@@ -177,22 +177,12 @@ size_t cloudflare_records(struct json_span array, const struct record_set *set,
     return list.in.has_failed ? SIZE_MAX : count;
 }
 
-/* Append JSON on one line. A line feed can only be whitespace between its values. */
-static void put_line(struct strbuf *out, const char *json, size_t length)
-{
-    size_t begin = out->length;
-    provider_put_json(out, json, length);
-    for (size_t i = begin; i < out->length; i++) {
-        out->text[i] = out->text[i] == '\n' ? ' ' : out->text[i];
-    }
-}
-
 void cloudflare_put_members(struct json_out *out, struct json_span object, const char *const *names)
 {
     for (; *names != NULL; names++) {
         struct json_span value = json_member(object, *names);
         if (value.length > 0) {
-            put_line(json_out_key(out, *names), value.text, value.length);
+            provider_put_json_line(json_out_key(out, *names), value.text, value.length);
         }
     }
 }

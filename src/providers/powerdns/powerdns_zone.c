@@ -54,7 +54,7 @@ static void take_comments(const struct rrset *rrset, char *note, size_t note_byt
             note[0] = '\0';
             (void)json_get_text(list.item, "content", note, note_bytes);
         } else {
-            provider_put_json(json_out_key(detail, NULL), list.item.text, list.item.length);
+            provider_put_json_line(json_out_key(detail, NULL), list.item.text, list.item.length);
         }
     }
     json_close(detail, ']');
