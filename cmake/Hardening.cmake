@@ -27,9 +27,15 @@ if(FS_SANITIZE)
     target_compile_options(fs_flags INTERFACE -fsanitize=${FS_SANITIZE} -fno-omit-frame-pointer
                                               -fno-sanitize-recover=all -g1)
     target_link_options(fs_flags INTERFACE -fsanitize=${FS_SANITIZE})
-elseif(NOT FS_STATIC) # musl does not implement it
-    string(APPEND CMAKE_C_FLAGS_RELEASE " -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2")
+else()
+    # With the flags above and the linker's below, this is all of GCC's -fhardened, which clang lacks.
+    string(APPEND CMAKE_C_FLAGS_RELEASE " -ftrivial-auto-var-init=zero")
+    if(NOT FS_STATIC) # musl does not implement it
+        string(APPEND CMAKE_C_FLAGS_RELEASE " -U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3")
+    endif()
 endif()
+# CMake's default, -O3, takes a fifth longer to compile.
+string(REPLACE "-O3" "-O2" CMAKE_C_FLAGS_RELEASE "${CMAKE_C_FLAGS_RELEASE}")
 if(FS_FUZZ)
     target_compile_options(fs_flags INTERFACE -fsanitize=fuzzer-no-link,address,undefined -g1)
     target_link_options(fs_flags INTERFACE -fsanitize=address,undefined)
