@@ -81,9 +81,6 @@ C_LIBRARY = re.compile(
     r"setjmp|signal|spawn|stdalign|stdarg|stdatomic|stdckdint|stddef|stdint|stdio|stdlib|stdnoreturn|"
     r"string|strings|syslog|termios|threads|time|ucontext|unistd|wchar|wctype)\.h")
 
-# Made by the module's CMakeLists.txt in its build folder.
-GENERATED = re.compile(r"builtin_\w+\.h")
-
 INCLUDE = re.compile(r'^\s*#\s*include\s*([<"])([^>"]+)[>"]')
 USES = re.compile(r"fs_module\(\s*(\w+)(.*?)\)", re.DOTALL)
 
@@ -131,8 +128,6 @@ class Layers:
                 self.say(path, line, f'"{header}" does not exist')
         elif is_public:
             self.say(path, line, f'a public header may not include the private "{header}"')
-        elif GENERATED.fullmatch(header):
-            pass
         elif len(parts) == 1:
             if not (path.parent / header).is_file():
                 self.say(path, line, f'"{header}" is not in this folder: give its path from src/')
