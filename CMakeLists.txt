@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 4.4)
-project(farshore VERSION 0.8.0 LANGUAGES C
+project(farshore VERSION 0.9.0 LANGUAGES C
         DESCRIPTION "Terminal console for two-region NATS failover")
 
 set(FS_LEAST_GNU 16)

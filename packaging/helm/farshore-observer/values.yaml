@@ -1,5 +1,5 @@
 # Your build of packaging/Containerfile. No registry serves this default.
-image: localhost/farshore:0.8.0
+image: localhost/farshore:0.9.0
 imagePullPolicy: IfNotPresent
 imagePullSecrets: []
 
