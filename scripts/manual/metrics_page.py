@@ -8,7 +8,7 @@ from .sources import STRING
 
 GROUPS = (("Status", "src/report/status/*.c", "`farshore status --prometheus` prints these, and the observer serves them on `/metrics`."),
           ("Webhooks", "src/webhooks/*.c", "The observer adds these if it has webhooks. Their labels are `webhook` and `type`."),
-          ("Readiness", "src/console/observer_check.c", "The observer adds these with `--check-interval`."),
+          ("Readiness", "src/observer/observer_check.c", "The observer adds these with `--check-interval`."),
           ("Check", "src/report/check/*.c", "`farshore check --prometheus` prints these."))
 INTRODUCTION = """This page lists every Prometheus metric of farshore. Use it when you write a query or an alert of your own.
 [Monitoring](../tasks/monitoring.md) explains how to scrape them and has ready alerts, and [Formats](formats.md#status-metrics) has their

@@ -1,3 +1,3 @@
 fs_module(console
-    USES failover webhooks report replay session connect config actions feeds lab record ui net core base
+    USES observer failover report replay session connect config actions feeds lab record ui net core base
     LIBS EV::EV Threads::Threads)

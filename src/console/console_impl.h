@@ -6,9 +6,9 @@
 
 #include <ev.h>
 
-#include "check_job.h"
 #include "console/forms/forms.h"
 #include "farshore/console/console.h"
+#include "farshore/failover/check_job.h"
 #include "farshore/failover/check_survey.h"
 #include "farshore/net/loop_queue.h"
 #include "farshore/replay/assets.h"

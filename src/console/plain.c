@@ -18,15 +18,12 @@
 #include "farshore/base/duration.h"
 #include "farshore/console/console.h"
 #include "farshore/core/views/view.h"
+#include "farshore/observer/observer.h"
 #include "farshore/report/plain_lines.h"
 #include "farshore/report/plain_out.h"
 #include "farshore/report/status.h"
 #include "farshore/session/session.h"
-#include "metrics_server.h"
 #include "notify.h"
-#include "observer_check.h"
-#include "observer_jobs.h"
-#include "observer_webhooks.h"
 
 #define FIRST_REPORT_S 3.
 
@@ -39,10 +36,7 @@ struct plain {
     ev_signal signals[3];
     struct plain_lines lines;
     struct plain_out out;
-    struct metrics_server metrics;
-    struct observer_webhooks webhooks;
-    struct observer_jobs jobs;
-    struct observer_check check;
+    struct observer *observer; /* NULL: it only watches */
 };
 
 /* Exit if the output is closed. An observer continues, as its main job is to save state. */
@@ -119,28 +113,27 @@ static void print_banner(struct plain *plain)
     send_lines(plain);
 }
 
-static void start_metrics(struct plain *plain)
+static void print_address(struct plain *plain)
 {
     char address[LISTEN_ADDRESS_TEXT_BYTES];
     char text[LISTEN_ADDRESS_TEXT_BYTES + 64];
-    if (plain->metrics.http == NULL) {
+    const struct listen_address *listen = observer_address(plain->observer);
+    if (listen == NULL) {
         return;
     }
-    plain->metrics.model = session_model(plain->session);
-    plain->metrics.check = &plain->check;
-    plain->metrics.webhooks = plain->webhooks.webhooks;
-    plain->metrics.lag_warn_ns = plain->options->config->objectives.lag_warn_ns;
     snprintf(text, sizeof(text), "serving /metrics and /healthz on http://%s",
-             listen_address_print(http_server_address(plain->metrics.http), address));
-    plain_line_print(&plain->out.text, model_at_ns(plain->metrics.model), SEV_INFO, text);
+             listen_address_print(listen, address));
+    plain_line_print(&plain->out.text, model_at_ns(session_model(plain->session)), SEV_INFO, text);
     send_lines(plain);
 }
 
 /* The loop has ended, so the lines that closing the webhooks logs must be printed here. */
-static void close_webhooks(struct plain *plain)
+static void stop_observer(struct plain *plain, bool has_run)
 {
-    if (plain->webhooks.webhooks != NULL) {
-        observer_webhooks_close(&plain->webhooks);
+    observer_stop_jobs(plain->observer);
+    bool has_webhooks =
+        plain->observer != NULL && plain->options->config->notifications.webhooks.count > 0;
+    if (has_run && has_webhooks) {
         plain_lines_print(&plain->lines, session_model(plain->session), &plain->out.text);
         send_lines(plain);
     }
@@ -148,15 +141,15 @@ static void close_webhooks(struct plain *plain)
 
 static enum fs_status open_observer(struct plain *plain, struct err *err)
 {
-    const struct config *config = plain->options->config;
-    observer_jobs_open(&plain->jobs, plain->loop, plain->session, config);
-    enum fs_status status =
-        observer_webhooks_open(&plain->webhooks, plain->loop, plain->session, config, err);
-    plain->webhooks.check = &plain->check;
-    plain->check.interval_ns = plain->options->check_interval_ns;
-    return status == ST_OK
-               ? observer_check_open(&plain->check, plain->loop, plain->session, config, err)
-               : status;
+    const struct observer_options options = {.loop = plain->loop,
+                                             .config = plain->options->config,
+                                             .listen = plain->options->listen,
+                                             .check_interval_ns =
+                                                 plain->options->check_interval_ns};
+    if (!plain->options->is_observer) {
+        return ST_OK;
+    }
+    return observer_open(&options, &plain->observer, err);
 }
 
 int plain_run(const struct console_options *options)
@@ -178,21 +171,17 @@ int plain_run(const struct console_options *options)
                                       .is_recorded = !options->options->no_record,
                                       .record_file = options->options->record};
     plain_out_begin(&plain.out);
-    /* The port comes first, so that a failure leaves no recording. */
-    enum fs_status status =
-        options->listen != NULL
-            ? metrics_server_open(&plain.metrics, plain.loop, options->listen, &err)
-            : ST_OK;
+    enum fs_status status = open_observer(&plain, &err);
     if (status == ST_OK) {
         status = session_open(&session, &plain.session, &err);
     }
     if (status == ST_OK && options->is_observer) {
-        status = open_observer(&plain, &err);
+        status = observer_start_jobs(plain.observer, plain.session, &err);
     }
     if (status == ST_OK) {
         start_watchers(&plain);
         print_banner(&plain);
-        start_metrics(&plain);
+        print_address(&plain);
         status = session_start(plain.session, &err);
     }
     struct notify notify = {0};
@@ -203,11 +192,9 @@ int plain_run(const struct console_options *options)
     } else {
         fprintf(stderr, "farshore: %s\n", err.text);
     }
-    metrics_server_close(&plain.metrics);
-    observer_check_close(&plain.check);
-    observer_jobs_close(&plain.jobs);
-    close_webhooks(&plain);
+    stop_observer(&plain, status == ST_OK);
     session_close(plain.session);
+    observer_close(plain.observer);
     plain_out_end(&plain.out, false);
     ev_loop_destroy(plain.loop);
     return status == ST_OK ? 0 : 1;

@@ -1,7 +1,7 @@
 /*
  * observe_logins.c - see observe_logins.h.
  */
-#include "observe_logins.h"
+#include "farshore/session/observe_logins.h"
 
 #include <stdlib.h>
 #include <string.h>

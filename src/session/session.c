@@ -17,6 +17,7 @@
 
 #include "farshore/base/alloc.h"
 #include "farshore/base/array.h"
+#include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/log.h"
@@ -29,9 +30,9 @@
 #include "farshore/net/loop_queue.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/turn.h"
+#include "farshore/session/feed.h"
 #include "farshore/session/session_state.h"
 #include "farshore/session/user_name.h"
-#include "feed.h"
 #include "session/bus/sleep_watch.h"
 #include "session/bus/verdict_events.h"
 #include "session_nats.h"
@@ -40,12 +41,12 @@
 
 #define CLOSE_WAIT_MS 500
 
-static const struct session_feed *const feeds[] = {
+static const struct session_feed *const listed_feeds[] = {
 #define FEED(name) &feed_##name,
     SESSION_FEEDS
 #undef FEED
 };
-#define FEEDS ARRAY_COUNT(feeds)
+constexpr size_t MAX_FEEDS = ARRAY_COUNT(listed_feeds) + 8;
 
 struct session {
     struct session_options options;
@@ -58,7 +59,9 @@ struct session {
     struct loop_queue *loop_queue;
     bool has_library;
     struct feed_env env;
-    void *states[FEEDS];               /* NULL: that feed does not run */
+    const struct session_feed *feeds[MAX_FEEDS];
+    size_t feed_count;
+    void *states[MAX_FEEDS];           /* NULL: that feed does not run */
     struct session_recorder *recorder; /* NULL: nothing is recorded */
     struct session_preview preview;
     unsigned preview_waits; /* for turn_defers() */
@@ -83,9 +86,9 @@ bool session_is_planning(const struct session *session)
 
 bool session_is_ready(const struct session *session)
 {
-    for (size_t i = 0; i < FEEDS; i++) {
-        if (session->states[i] != NULL && feeds[i]->is_ready != NULL &&
-            !feeds[i]->is_ready(session->states[i])) {
+    for (size_t i = 0; i < session->feed_count; i++) {
+        if (session->states[i] != NULL && session->feeds[i]->is_ready != NULL &&
+            !session->feeds[i]->is_ready(session->states[i])) {
             return false;
         }
     }
@@ -96,9 +99,10 @@ bool session_hurry(struct session *session, const struct agreement *agreement,
                    enum agreement_use use)
 {
     bool is_complete = true;
-    for (size_t i = 0; i < FEEDS; i++) {
-        if (session->states[i] != NULL && feeds[i]->hurry != NULL) {
-            is_complete = feeds[i]->hurry(session->states[i], agreement, use) && is_complete;
+    for (size_t i = 0; i < session->feed_count; i++) {
+        if (session->states[i] != NULL && session->feeds[i]->hurry != NULL) {
+            is_complete =
+                session->feeds[i]->hurry(session->states[i], agreement, use) && is_complete;
         }
     }
     return is_complete;
@@ -106,9 +110,9 @@ bool session_hurry(struct session *session, const struct agreement *agreement,
 
 bool session_needs_time(const struct session *session)
 {
-    for (size_t i = 0; i < FEEDS; i++) {
-        if (session->states[i] != NULL && feeds[i]->needs_time != NULL &&
-            feeds[i]->needs_time(session->states[i])) {
+    for (size_t i = 0; i < session->feed_count; i++) {
+        if (session->states[i] != NULL && session->feeds[i]->needs_time != NULL &&
+            session->feeds[i]->needs_time(session->states[i])) {
             return true;
         }
     }
@@ -130,10 +134,16 @@ struct bus *session_bus(struct session *session)
     return &session->bus;
 }
 
+void session_add_feed(struct session *session, const struct session_feed *feed)
+{
+    FS_ASSERT(session->feed_count < MAX_FEEDS && session->loop_queue == NULL);
+    session->feeds[session->feed_count++] = feed;
+}
+
 static void *state_of(struct session *session, const struct session_feed *feed)
 {
     size_t index = 0;
-    while (feeds[index] != feed) {
+    while (session->feeds[index] != feed) {
         index++;
     }
     return session->states[index];
@@ -265,6 +275,9 @@ enum fs_status session_open(const struct session_options *options, struct sessio
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     session->options = *options;
+    for (size_t i = 0; i < ARRAY_COUNT(listed_feeds); i++) {
+        session_add_feed(session, listed_feeds[i]);
+    }
     session->model = model_create(alloc_heap(), NULL);
     if (session->model == NULL) {
         free(session);
@@ -320,9 +333,9 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
                          .u.tick = {.late_ns = late_ns, .suspended_ns = slept_ns}};
     verdict_events_put(&session->verdicts, &tick);
     session_recorder_watch(session->recorder);
-    for (size_t i = 0; i < FEEDS; i++) {
-        if (session->states[i] != NULL && feeds[i]->tick != NULL) {
-            feeds[i]->tick(session->states[i], &session->env);
+    for (size_t i = 0; i < session->feed_count; i++) {
+        if (session->states[i] != NULL && session->feeds[i]->tick != NULL) {
+            session->feeds[i]->tick(session->states[i], &session->env);
         }
     }
     if (session->options.shows_next && !turn_defers(loop, &session->preview_waits)) {
@@ -361,8 +374,8 @@ enum fs_status session_start(struct session *session, struct err *err)
                                      .host = session->host,
                                      .operator_name = session->operator_name,
                                      .interval_ns = interval_of(session)};
-    for (size_t i = 0; i < FEEDS && status == ST_OK; i++) {
-        status = feeds[i]->open(&session->env, &session->states[i], err);
+    for (size_t i = 0; i < session->feed_count && status == ST_OK; i++) {
+        status = session->feeds[i]->open(&session->env, &session->states[i], err);
     }
     return status;
 }
@@ -386,23 +399,24 @@ void session_close(struct session *session)
         loop_queue_stop(session->loop_queue);
     }
     session_preview_end(&session->preview);
-    for (size_t i = 0; i < FEEDS; i++) {
-        if (session->states[i] != NULL && feeds[i]->stop != NULL) {
-            feeds[i]->stop(session->states[i]);
+    for (size_t i = 0; i < session->feed_count; i++) {
+        if (session->states[i] != NULL && session->feeds[i]->stop != NULL) {
+            session->feeds[i]->stop(session->states[i]);
         }
     }
     bool are_joined = true;
-    for (size_t i = 0; i < FEEDS; i++) {
-        if (session->states[i] != NULL && feeds[i]->join != NULL) {
-            are_joined = feeds[i]->join(session->states[i], CLOSE_WAIT_MS) == ST_OK && are_joined;
+    for (size_t i = 0; i < session->feed_count; i++) {
+        if (session->states[i] != NULL && session->feeds[i]->join != NULL) {
+            are_joined =
+                session->feeds[i]->join(session->states[i], CLOSE_WAIT_MS) == ST_OK && are_joined;
         }
     }
     /* A thread that hangs in connect is abandoned, and nats.c is then not shut down. */
     bool is_closed = true;
-    for (size_t i = 0; i < FEEDS; i++) {
-        if (session->states[i] != NULL && feeds[i]->disconnect != NULL) {
-            is_closed =
-                feeds[i]->disconnect(session->states[i], CLOSE_WAIT_MS) == ST_OK && is_closed;
+    for (size_t i = 0; i < session->feed_count; i++) {
+        if (session->states[i] != NULL && session->feeds[i]->disconnect != NULL) {
+            is_closed = session->feeds[i]->disconnect(session->states[i], CLOSE_WAIT_MS) == ST_OK &&
+                        is_closed;
         }
     }
     if (session->has_library && is_closed && !session->options.is_canary) {
@@ -419,9 +433,9 @@ void session_close(struct session *session)
     if (!is_closed) {
         return; /* an abandoned thread may still use the feeds, so free nothing */
     }
-    for (size_t i = 0; i < FEEDS; i++) {
-        if (session->states[i] != NULL && feeds[i]->close != NULL) {
-            feeds[i]->close(session->states[i]);
+    for (size_t i = 0; i < session->feed_count; i++) {
+        if (session->states[i] != NULL && session->feeds[i]->close != NULL) {
+            session->feeds[i]->close(session->states[i]);
         }
     }
     model_destroy(session->model);

@@ -11,7 +11,7 @@
 #include "farshore/connect/logins.h"
 #include "farshore/core/formats/login_refusal.h"
 #include "farshore/feeds/account_feed.h"
-#include "feed.h"
+#include "farshore/session/feed.h"
 #include "session_nats.h"
 
 struct session_account {

@@ -18,7 +18,7 @@
 #include "farshore/core/util/alias.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/providers/provider.h"
-#include "feed.h"
+#include "farshore/session/feed.h"
 
 #define VALUE_BYTES 1025
 #define SCHEME "dns://"

@@ -17,7 +17,7 @@
 #include "farshore/core/views/view_run.h"
 #include "farshore/feeds/dns_api.h"
 #include "farshore/providers/provider.h"
-#include "feed.h"
+#include "farshore/session/feed.h"
 #include "session_dns.h"
 
 struct session_dns_api {

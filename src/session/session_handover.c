@@ -27,7 +27,7 @@
 #include "farshore/core/views/view_kept.h"
 #include "farshore/net/worker.h"
 #include "farshore/record/player.h"
-#include "feed.h"
+#include "farshore/session/feed.h"
 
 #define PATH_BYTES 4096
 #define OLDEST_NS (24 * 60 * NS_PER_MINUTE)

@@ -28,8 +28,8 @@
 #include "farshore/core/util/small_json.h"
 #include "farshore/feeds/state_store.h"
 #include "farshore/net/nats_listen.h"
+#include "farshore/session/observe_logins.h"
 #include "farshore/session/session_state.h"
-#include "observe_logins.h"
 
 #define SOURCE "work queues"
 #define CLOSE_NS NS_PER_S /* from stopping the connections until they are closed without a wait */

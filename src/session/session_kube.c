@@ -16,7 +16,7 @@
 #include "farshore/core/views/view_kube.h"
 #include "farshore/feeds/kube_feed.h"
 #include "farshore/net/worker.h"
-#include "feed.h"
+#include "farshore/session/feed.h"
 
 #define COMPARE_NS (2 * NS_PER_S) /* short, because the feed starts after it */
 

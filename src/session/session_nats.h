@@ -5,7 +5,7 @@
 #define FARSHORE_SESSION_SESSION_NATS_H
 
 #include "farshore/feeds/nats_feed.h"
-#include "feed.h"
+#include "farshore/session/feed.h"
 
 /* Show the region as not connected, with "WHAT: WHY" as the reason, and log that. */
 void session_report_lost(const struct feed_env *env, const char *region, const char *what,

@@ -17,7 +17,7 @@
 #include "farshore/core/views/view.h"
 #include "farshore/core/views/view_topology.h"
 #include "farshore/feeds/probe_feed.h"
-#include "feed.h"
+#include "farshore/session/feed.h"
 
 #define PORTS_MOST 16
 #define NAME_BYTES 320

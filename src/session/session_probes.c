@@ -8,7 +8,7 @@
 
 #include <stdlib.h>
 
-#include "feed.h"
+#include "farshore/session/feed.h"
 
 static struct probe_feed_target target_of(const char *name, const struct config_ways *ways,
                                           const struct config_timing *timing)

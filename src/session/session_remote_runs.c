@@ -19,8 +19,8 @@
 #include "farshore/core/views/view_run.h"
 #include "farshore/feeds/outage_watch.h"
 #include "farshore/feeds/run_watch.h"
+#include "farshore/session/feed.h"
 #include "farshore/session/session_state.h"
-#include "feed.h"
 
 #define SLACK_NS NS_PER_S /* allowed delay between our run's end and its last stored state */
 

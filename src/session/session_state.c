@@ -23,7 +23,7 @@
 #include "farshore/core/views/view.h"
 #include "farshore/feeds/state_store.h"
 #include "farshore/net/worker.h"
-#include "feed.h"
+#include "farshore/session/feed.h"
 
 struct session_state {
     const struct feed_env *env;

@@ -12,8 +12,8 @@
 #include "farshore/config/disk_check.h"
 #include "farshore/config/state_folder.h"
 #include "farshore/net/worker.h"
+#include "farshore/session/feed.h"
 #include "farshore/session/run_history.h"
-#include "feed.h"
 
 #define PUBLISH_NS (5 * NS_PER_S) /* keep publishing: a promoted stream may be reported late */
 

@@ -22,7 +22,7 @@
 #include "farshore/core/views/view.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/feeds/write_probe.h"
-#include "feed.h"
+#include "farshore/session/feed.h"
 
 #define NAMED 5                    /* most streams to name in one line */
 #define GATHER_NS (10 * NS_PER_MS) /* far less than a frame or a tick */

@@ -92,7 +92,7 @@ class Metrics(Nowhere):
         # These appear only with leaf nodes, in a stretch cluster, or with Kubernetes.
         for section in ("topology", "kube"):
             exported |= set(re.findall(r'"(farshore_\w+)"', (SOURCE / f"src/report/status/status_{section}.c").read_text()))
-        for path in ("src/webhooks/webhooks.c", "src/console/observer_check.c"):  # only with webhooks, or --check-interval
+        for path in ("src/webhooks/webhooks.c", "src/observer/observer_check.c"):  # only with webhooks, or --check-interval
             exported |= set(re.findall(r'"(farshore_\w+)"', (SOURCE / path).read_text()))
         for text in (RULES, DASHBOARD):
             used = set(METRIC.findall(text))

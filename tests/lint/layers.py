@@ -43,7 +43,8 @@ DIRECT = {
     "setup": ["connect", "feeds", "report"],
     "gate": ["connect", "feeds", "store"],
     "webhooks": ["report"],
-    "console": ["failover", "webhooks", "lab"],
+    "observer": ["failover", "webhooks"],
+    "console": ["observer", "lab"],
     "drill": ["failover", "setup", "lab"],
     "cli": ["console", "drill", "discovery", "gate", "store"],
 }
@@ -54,7 +55,7 @@ for name, direct in DIRECT.items():
 # Prefix of a library's header: who may include it. ui gets callbacks instead of a loop, and core
 # knows no library at all.
 LIBRARIES = {
-    "ev.h": {"net", "providers", "feeds", "lab", "connect", "session", "failover", "console", "drill", "cli"},
+    "ev.h": {"net", "providers", "feeds", "lab", "connect", "session", "failover", "observer", "console", "drill", "cli"},
     "nats/": {"net", "feeds", "actions", "lab"},
     "cjson/": {"net"},
     "ares.h": {"net"},

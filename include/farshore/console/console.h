@@ -19,7 +19,7 @@ struct console_options {
     const char *lab_dir; /* the lab that `:lab` controls; NULL if none */
     bool is_observer;    /* writes the state bucket; exits only on a signal */
     bool is_wall;        /* the read-only wallboard; see wall_config.h */
-    /* Where plain_run() serves /metrics and /healthz; NULL: nowhere. */
+    /* Where an observer serves /metrics and /healthz; NULL: nowhere. */
     const struct listen_address *listen;
     int64_t check_interval_ns; /* between an observer's readiness checks; 0: it runs none */
 };

@@ -1,7 +1,7 @@
 /*
  * view_last_check.c - the observer's last scheduled check, as its heartbeat reports it.
  *
- * See: src/console/observer_check.c; tests/unit/core/advice/test_answers.c
+ * See: src/observer/observer_check.c; tests/unit/core/advice/test_answers.c
  */
 #include "farshore/core/views/view_last_check.h"
 

@@ -1,7 +1,7 @@
 /*
  * view_unmirrored.c - the origins, in either region, for which `farshore setup` may have work.
  *
- * See: include/farshore/core/views/view_unmirrored.h; tests/unit/console/test_observer_mirror.c
+ * See: include/farshore/core/views/view_unmirrored.h; tests/unit/observer/test_observer_mirror.c
  */
 #include "farshore/core/views/view_unmirrored.h"
 

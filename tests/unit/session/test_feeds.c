@@ -1,7 +1,7 @@
 /*
  * test_feeds.c - walks the list of a session's feeds.
  */
-#include "session/feed.h"
+#include "farshore/session/feed.h"
 #include "support/cmocka_all.h"
 
 static const struct session_feed *const listed[] = {

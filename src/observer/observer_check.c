@@ -19,8 +19,8 @@
 #include "farshore/feeds/state_store.h"
 #include "farshore/report/prometheus_out.h"
 #include "farshore/session/session_state.h"
+#include "job.h"
 
-#define TICK_S 1.
 #define SETTLE_NS NS_PER_MINUTE /* after a pause, and before a problem is confirmed */
 #define RESTART_NS                                                                                 \
     (15 * NS_PER_MINUTE) /* a region that is unhealthy for longer is checked as it is */
@@ -121,11 +121,14 @@ static void take_report(void *context, struct ready_report *report, const char *
     log_changes(self);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void tick_check(void *state, const struct job_env *env, const struct job_moment *now)
 {
-    struct observer_check *self = timer->data;
-    (void)loop;
-    (void)events;
+    struct observer_check *self = state;
+    (void)env;
+    (void)now;
+    if (self->interval_ns == 0) {
+        return;
+    }
     self->is_paused = is_disturbed(self->options.model);
     if (self->is_paused) {
         self->was_disturbed = true;
@@ -139,31 +142,29 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     update_heartbeat(self);
 }
 
-enum fs_status observer_check_open(struct observer_check *self, struct ev_loop *loop,
-                                   struct session *session, const struct config *config,
-                                   struct err *err)
+static enum fs_status open_check(void *state, const struct job_env *env, struct err *err)
 {
+    struct observer_check *self = state;
+    self->interval_ns = env->options->check_interval_ns;
     if (self->interval_ns == 0) {
         return ST_OK;
     }
-    self->loop = loop;
-    self->session = session;
-    self->options = (struct check_job_options){.config = config,
-                                               .model = session_model(session),
+    self->session = env->session;
+    self->options = (struct check_job_options){.config = env->config,
+                                               .model = env->model,
                                                .is_scheduled = true,
                                                .done = take_report,
                                                .context = self};
     self->checked_mono_ns = clock_mono_ns();
     self->due_mono_ns = self->checked_mono_ns + settle_ns(self);
-    ev_timer_init(&self->timer, on_timer, TICK_S, TICK_S);
-    self->timer.data = self;
-    ev_timer_start(loop, &self->timer);
-    const struct loop_queue_options queue = {.loop = loop, .sink = bus_sink(session_bus(session))};
+    const struct loop_queue_options queue = {.loop = env->loop,
+                                             .sink = bus_sink(session_bus(env->session))};
     return loop_queue_open(&self->options.loop_queue, &queue, err);
 }
 
-void observer_check_prometheus(const struct observer_check *self, struct strbuf *out)
+static void put_metrics(const void *state, struct strbuf *out)
 {
+    const struct observer_check *self = state;
     static const int64_t codes[] = {[READY_WARN] = 1, [READY_STOP] = 2, [READY_UNKNOWN] = 3};
     const int64_t not_checked = 4;
     if (self->interval_ns == 0) {
@@ -187,12 +188,21 @@ void observer_check_prometheus(const struct observer_check *self, struct strbuf 
     }
 }
 
-void observer_check_close(struct observer_check *self)
+static void close_check(void *state)
 {
-    if (self->loop != NULL) {
-        ev_timer_stop(self->loop, &self->timer);
+    struct observer_check *self = state;
+    if (self->interval_ns != 0) {
         check_job_stop(&self->job);
         loop_queue_close(self->options.loop_queue);
         ready_report_end(&self->history.last);
     }
 }
+
+const struct observer_job job_check = {
+    .name = "check",
+    .state_bytes = sizeof(struct observer_check),
+    .open = open_check,
+    .tick = tick_check,
+    .metrics = put_metrics,
+    .close = close_check,
+};

@@ -5,7 +5,7 @@
 
 #include <string.h>
 
-#include "console/observer_mirror.h"
+#include "observer/observer_mirror.h"
 #include "support/core/mirror_world.h"
 
 #define NO_SPACE(free)                                                                             \

@@ -3,10 +3,9 @@
  *
  * Thread: one at a time. Times are monotonic.
  */
-#ifndef FARSHORE_CONSOLE_OBSERVER_ORPHANS_H
-#define FARSHORE_CONSOLE_OBSERVER_ORPHANS_H
+#ifndef FARSHORE_OBSERVER_ORPHANS_H
+#define FARSHORE_OBSERVER_ORPHANS_H
 
-#include <stdatomic.h>
 #include <stdint.h>
 
 #include "farshore/base/strbuf.h"
@@ -19,15 +18,11 @@ struct observer_orphans {
     uint64_t tried;  /* the digest of the work that the last child has seen; 0 none */
     uint64_t warned; /* a digest of the last child's warnings */
     int64_t earliest_ns, retry_ns, backoff_ns;
-    struct strbuf output; /* of the child, from run() to finish() */
+    struct strbuf output; /* of the child, until finish() */
 };
 
-/* Call it every second, with view_orphan_work(). After true, call run() and then finish(). */
+/* Call it every second, with view_orphan_work(). After true, fill `output` and call finish(). */
 bool observer_orphans_is_due(struct observer_orphans *self, uint64_t work, int64_t now_ns);
-
-/* It blocks, so it must not be called on an event loop. is_stopping kills the child. */
-void observer_orphans_run(struct observer_orphans *self, const char *config_path,
-                          const atomic_bool *is_stopping);
 
 /* Log the output, but not the same warnings twice in a row, and schedule the next child. */
 void observer_orphans_finish(struct observer_orphans *self, int64_t now_ns);

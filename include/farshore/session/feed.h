@@ -2,7 +2,8 @@
  * feed.h - how a session opens, drives and closes the feed of one data source.
  *
  * A feed is one file, session_NAME.c, that defines `const struct session_feed feed_NAME`, and one line
- * of SESSION_FEEDS. session_probes.c is the smallest. Thread: the loop's, for every hook.
+ * of SESSION_FEEDS. session_probes.c is the smallest. A module above adds a feed of its own with
+ * session_add_feed(). Thread: the loop's, for every hook.
  */
 #ifndef FARSHORE_SESSION_FEED_H
 #define FARSHORE_SESSION_FEED_H
@@ -46,7 +47,10 @@ struct session_feed {
     void (*close)(void *state);
 };
 
-/* Every feed, in the order in which each hook is called. */
+/* Call it before session_start(), for at most 8 feeds. Their hooks follow those of SESSION_FEEDS. */
+void session_add_feed(struct session *session, const struct session_feed *feed);
+
+/* The feeds of every session, in the order in which each hook is called. */
 /* clang-format off */
 #define SESSION_FEEDS \
     FEED(nats) \
@@ -61,7 +65,6 @@ struct session_feed {
     FEED(handover) \
     FEED(successors) \
     FEED(writes) \
-    FEED(pulls) \
     FEED(holds)
 /* clang-format on */
 

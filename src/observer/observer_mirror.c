@@ -6,7 +6,7 @@
  *        because the model does not show when there is space again. Nor does it show the limits,
  *        so a child also runs to measure the budget: when the copies have changed, and every 5 minutes.
  * Rules: the child is not killed when the observer stops, because it would leave the lock held.
- * See:   observer_mirror.h; tests/unit/console/test_observer_mirror.c
+ * See:   observer_mirror.h; tests/unit/observer/test_observer_mirror.c
  */
 #include "observer_mirror.h"
 
@@ -15,6 +15,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/hash.h"
@@ -23,6 +24,9 @@
 #include "farshore/base/text.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view_unmirrored.h"
+#include "farshore/feeds/state_store.h"
+#include "farshore/session/session_state.h"
+#include "job.h"
 
 #define TIMEOUT_NS (2 * NS_PER_MINUTE)
 #define OUTPUT_BYTES ((size_t)16 << 20)
@@ -176,32 +180,26 @@ bool observer_mirror_is_due(struct observer_mirror *self, const struct model *mo
 
 /* ---- the child ---- */
 
-int observer_run_setup(const char *config_path, const char *option, const char *second_option,
-                       struct strbuf *output)
+static void run_mirror(void *state, const struct job_env *env)
 {
+    struct observer_mirror *self = state;
     char program[FILE_PATH_BYTES];
     struct subprocess_result result;
     struct err err = {0};
     (void)system_program_to_run(program);
-    const char *const argv[] = {program, "setup", "--config",    config_path,
-                                "--yes", option,  second_option, NULL};
+    const char *const argv[] = {program, "setup",        "--config",  env->config->path,
+                                "--yes", "--unattended", "--mirrors", NULL};
     const struct subprocess child = {.name = "farshore setup",
                                      .argv = argv,
                                      .timeout_ns = TIMEOUT_NS,
                                      .max_output_bytes = OUTPUT_BYTES,
                                      .is_job = true};
     (void)subprocess_run(&child, &result, &err);
-    int exit_status = result.exit_status;
-    strbuf_reset(output);
-    strbuf_put_bytes(output, result.output.text, result.output.length);
-    strbuf_put(output, exit_status < 0 ? err.text : "");
+    self->exit_status = result.exit_status;
+    strbuf_reset(&self->output);
+    strbuf_put_bytes(&self->output, result.output.text, result.output.length);
+    strbuf_put(&self->output, result.exit_status < 0 ? err.text : "");
     subprocess_result_end(&result);
-    return exit_status;
-}
-
-void observer_mirror_run(struct observer_mirror *self, const char *config_path)
-{
-    self->exit_status = observer_run_setup(config_path, "--unattended", "--mirrors", &self->output);
 }
 
 static bool starts_with(const char *line, const char *word)
@@ -268,6 +266,7 @@ bool observer_mirror_finish(struct observer_mirror *self, int64_t now_ns)
     bool has_created = log_output(self);
     self->earliest_ns = now_ns + (has_created ? PAUSE_NS : IDLE_PAUSE_NS);
     if (has_created) { /* the model may never show a mirror that is deleted at once */
+        self->creating_turns++;
         self->backoff_ns = FIRST_BACKOFF_NS;
         self->retry_ns = self->exit_status == 0 ? now_ns + FIRST_BACKOFF_NS : now_ns;
     } else if (self->exit_status == 0) {
@@ -279,3 +278,54 @@ bool observer_mirror_finish(struct observer_mirror *self, int64_t now_ns)
     }
     return has_created;
 }
+
+/* ---- the job ---- */
+
+static void note_mirror(void *context, enum severity severity, const char *text)
+{
+    job_note(context, &job_mirror, severity, text);
+}
+
+static enum fs_status open_mirror(void *state, const struct job_env *env, struct err *err)
+{
+    (void)err;
+    observer_mirror_begin(state, &env->config->copies.auto_mirror, note_mirror, env->session);
+    return ST_OK;
+}
+
+static bool is_mirror_due(void *state, const struct job_env *env, const struct job_moment *now)
+{
+    if (env->config->copies.auto_mirror.count == 0) {
+        return false;
+    }
+    if (!now->is_calm || now->has_unfinished_move) {
+        observer_mirror_forget(state);
+        return false;
+    }
+    return observer_mirror_is_due(state, env->model, clock_mono_ns(),
+                                  now->may_start && !now->is_locked);
+}
+
+static void finish_mirror(void *state, const struct job_env *env)
+{
+    struct observer_mirror *self = state;
+    (void)observer_mirror_finish(self, clock_mono_ns());
+    for (enum observer_warning kind = 0; kind < AUTO_MIRROR_WARNINGS; kind++) {
+        state_store_warn(session_store(env->session), kind, self->warnings[kind]);
+    }
+}
+
+static void close_mirror(void *state)
+{
+    observer_mirror_end(state);
+}
+
+const struct observer_job job_mirror = {
+    .name = "auto_mirror",
+    .state_bytes = sizeof(struct observer_mirror),
+    .open = open_mirror,
+    .is_due = is_mirror_due,
+    .run = run_mirror,
+    .finish = finish_mirror,
+    .close = close_mirror,
+};

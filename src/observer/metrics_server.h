@@ -1,22 +1,20 @@
 /*
  * metrics_server.h - the observer's /metrics and /healthz. Thread: the loop's only.
  */
-#ifndef FARSHORE_CONSOLE_METRICS_SERVER_H
-#define FARSHORE_CONSOLE_METRICS_SERVER_H
+#ifndef FARSHORE_OBSERVER_METRICS_SERVER_H
+#define FARSHORE_OBSERVER_METRICS_SERVER_H
 
 #include <stdint.h>
 
-#include "farshore/core/model/model.h"
+#include "farshore/base/strbuf.h"
 #include "farshore/net/http_server.h"
 
-/* Zero-initialise. */
+/* Zero-initialise, and set render and context. */
 struct metrics_server {
     struct http_server *http;
-    const struct model *model; /* the caller sets these three before the loop runs */
-    int64_t lag_warn_ns;
-    const struct observer_check *check;
-    struct webhooks *webhooks; /* NULL: none is configured */
-    struct http_body *page;    /* the metrics that were rendered last; NULL none */
+    void (*render)(void *context, struct strbuf *out); /* appends the metrics */
+    void *context;
+    struct http_body *page; /* the metrics that were rendered last; NULL none */
     int64_t page_expires_ns;
 };
 

@@ -1,8 +1,8 @@
 /*
  * check_job.h - a readiness check beside a running session. Thread: the loop's, which it never blocks.
  */
-#ifndef FARSHORE_CONSOLE_CHECK_JOB_H
-#define FARSHORE_CONSOLE_CHECK_JOB_H
+#ifndef FARSHORE_FAILOVER_CHECK_JOB_H
+#define FARSHORE_FAILOVER_CHECK_JOB_H
 
 #include "farshore/failover/check_survey.h"
 #include "farshore/net/worker.h"

@@ -13,9 +13,6 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/report/status.h"
-#include "farshore/webhooks/webhooks.h"
-#include "observer_check.h"
 
 #define CLIENT_TIMEOUT_NS (10 * NS_PER_S) /* Prometheus' default scrape timeout */
 #define PAGE_LIFE_NS NS_PER_S             /* counted from the end of rendering */
@@ -32,11 +29,7 @@ static struct http_body *current_page(struct metrics_server *server)
     if (page == NULL) {
         return NULL;
     }
-    status_prometheus(server->model, server->lag_warn_ns, &page->text);
-    observer_check_prometheus(server->check, &page->text);
-    if (server->webhooks != NULL) {
-        webhooks_prometheus(server->webhooks, &page->text);
-    }
+    server->render(server->context, &page->text);
     if (page->text.has_failed) {
         http_body_release(page);
         return NULL;

@@ -1,12 +1,12 @@
 /*
- * fuzz_console_observer_mirror.c - whatever `farshore setup` prints, the observer logs clean lines.
+ * fuzz_observer_mirror.c - whatever `farshore setup` prints, the observer logs clean lines.
  */
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>
 
-#include "console/observer_mirror.h"
 #include "farshore/base/assert.h"
+#include "observer/observer_mirror.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 

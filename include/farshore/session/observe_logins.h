@@ -7,7 +7,7 @@
 #define FARSHORE_SESSION_OBSERVE_LOGINS_H
 
 #include "farshore/net/nats_client.h"
-#include "feed.h"
+#include "farshore/session/feed.h"
 
 struct observe_logins;
 

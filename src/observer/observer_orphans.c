@@ -1,20 +1,23 @@
 /*
- * observer_orphans.c - see observer_orphans.h.
+ * observer_orphans.c - run `farshore orphans` for the mirrors of deleted and recreated streams.
  *
  * How:   new work starts a child at once. The same work is tried again with a back-off, also after a
  *        success, because the model shows a mirror's new config only after some seconds.
- * See:   tests/unit/console/test_observer_orphans.c
+ * See:   tests/unit/observer/test_observer_orphans.c
  */
 #include "observer_orphans.h"
 
 #include <string.h>
 
+#include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/subprocess.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
+#include "farshore/core/health/view_orphans.h"
+#include "job.h"
 
 #define TIMEOUT_NS (120 * NS_PER_MINUTE) /* for a large snapshot; a stalled one ends by itself */
 #define OUTPUT_BYTES ((size_t)1 << 20)
@@ -37,27 +40,6 @@ bool observer_orphans_is_due(struct observer_orphans *self, uint64_t work, int64
                                                                 : LAST_BACKOFF_NS;
     self->tried = work;
     return true;
-}
-
-void observer_orphans_run(struct observer_orphans *self, const char *config_path,
-                          const atomic_bool *is_stopping)
-{
-    char program[FILE_PATH_BYTES];
-    struct subprocess_result result;
-    struct err err = {0};
-    (void)system_program_to_run(program);
-    const char *const argv[] = {program, "orphans", "--config", config_path, "--yes", NULL};
-    const struct subprocess child = {.name = "farshore orphans",
-                                     .argv = argv,
-                                     .timeout_ns = TIMEOUT_NS,
-                                     .max_output_bytes = OUTPUT_BYTES,
-                                     .is_job = true,
-                                     .is_stopping = is_stopping};
-    (void)subprocess_run(&child, &result, &err);
-    strbuf_init(&self->output, alloc_heap());
-    strbuf_put_bytes(&self->output, result.output.text, result.output.length);
-    strbuf_put(&self->output, result.exit_status < 0 ? err.text : "");
-    subprocess_result_end(&result);
 }
 
 static bool starts_with(const char *line, const char *word)
@@ -102,3 +84,71 @@ void observer_orphans_finish(struct observer_orphans *self, int64_t now_ns)
     self->earliest_ns = now_ns + PAUSE_NS;
     self->retry_ns = has_more ? self->earliest_ns : now_ns + self->backoff_ns;
 }
+
+/* ---- the job ---- */
+
+static void note_orphans(void *context, enum severity severity, const char *text)
+{
+    job_note(context, &job_orphans, severity, text);
+}
+
+static enum fs_status open_orphans(void *state, const struct job_env *env, struct err *err)
+{
+    struct observer_orphans *self = state;
+    (void)err;
+    *self = (struct observer_orphans){.note = note_orphans, .context = env->session};
+    strbuf_init(&self->output, alloc_heap());
+    return ST_OK;
+}
+
+static bool are_orphans_due(void *state, const struct job_env *env, const struct job_moment *now)
+{
+    if (!now->may_start) {
+        return false;
+    }
+    uint64_t work = view_orphan_work(env->model, env->config->copies.keep_deleted_ns);
+    return observer_orphans_is_due(state, work, clock_mono_ns());
+}
+
+static void run_orphans(void *state, const struct job_env *env)
+{
+    struct observer_orphans *self = state;
+    char program[FILE_PATH_BYTES];
+    struct subprocess_result result;
+    struct err err = {0};
+    (void)system_program_to_run(program);
+    const char *const argv[] = {program, "orphans", "--config", env->config->path, "--yes", NULL};
+    const struct subprocess child = {.name = "farshore orphans",
+                                     .argv = argv,
+                                     .timeout_ns = TIMEOUT_NS,
+                                     .max_output_bytes = OUTPUT_BYTES,
+                                     .is_job = true,
+                                     .is_stopping = env->is_stopping};
+    (void)subprocess_run(&child, &result, &err);
+    strbuf_init(&self->output, alloc_heap());
+    strbuf_put_bytes(&self->output, result.output.text, result.output.length);
+    strbuf_put(&self->output, result.exit_status < 0 ? err.text : "");
+    subprocess_result_end(&result);
+}
+
+static void finish_orphans(void *state, const struct job_env *env)
+{
+    (void)env;
+    observer_orphans_finish(state, clock_mono_ns());
+}
+
+static void close_orphans(void *state)
+{
+    struct observer_orphans *self = state;
+    strbuf_destroy(&self->output);
+}
+
+const struct observer_job job_orphans = {
+    .name = "orphans",
+    .state_bytes = sizeof(struct observer_orphans),
+    .open = open_orphans,
+    .is_due = are_orphans_due,
+    .run = run_orphans,
+    .finish = finish_orphans,
+    .close = close_orphans,
+};

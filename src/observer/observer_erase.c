@@ -1,13 +1,11 @@
 /*
- * observer_erase.c - see observer_erase.h.
+ * observer_erase.c - run the eraser (actions/eraser.h) on a thread and connections of its own.
  *
  * How:   the model's samples show which mirrors may have removed messages. Without any, no request is sent and
- *        no connection is opened. The eraser is no job of observer_jobs.c, because a snapshot may take an hour,
+ *        no connection is opened. The eraser takes no turn on the jobs' thread, because a snapshot may take an hour,
  *        and an account can fill in a minute.
  * See:   docs/tasks/repair.md "Removed messages"; tests/integration/setup/erase_removed.py
  */
-#include "observer_erase.h"
-
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -28,8 +26,10 @@
 #include "farshore/core/views/view.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_copies.h"
+#include "farshore/feeds/state_store.h"
 #include "farshore/session/session_state.h"
 #include "farshore/session/user_name.h"
+#include "job.h"
 
 #define REASON "the observer's copies.keep_deleted"
 #define CONFIRMATION "yes"
@@ -39,8 +39,8 @@
 
 struct observer_erase {
     const struct config *config;
-    void (*note)(void *context, enum severity severity, const char *text);
-    void *context;
+    struct session *session;
+    bool is_open; /* false: there was no memory, and the observer runs without the eraser */
     char user[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], folder[FILE_PATH_BYTES];
     char shown_early[OBSERVER_WARNING_BYTES];
     int64_t shown_until_ns;
@@ -60,21 +60,15 @@ struct observer_erase {
     int64_t due_ns, eraser_due_ns;
 };
 
-struct observer_erase *observer_erase_open(const struct config *config,
-                                           void (*note)(void *context, enum severity severity,
-                                                        const char *text),
-                                           void *context)
+static enum fs_status open_erase(void *state, const struct job_env *env, struct err *err)
 {
     const struct permit_grounds grounds = {
         .sentence = CONFIRMATION, .typed = CONFIRMATION, .reason = REASON};
     char host[LOCK_WORD_BYTES] = "";
-    struct observer_erase *self = calloc(1, sizeof(*self));
-    if (self == NULL) {
-        return NULL;
-    }
-    self->config = config;
-    self->note = note;
-    self->context = context;
+    struct observer_erase *self = state;
+    (void)err;
+    self->config = env->config;
+    self->session = env->session;
     self->cancel_fd = system_event_open();
     strbuf_init(&self->info, alloc_heap());
     strbuf_init(&self->warnings, alloc_heap());
@@ -84,12 +78,11 @@ struct observer_erase *observer_erase_open(const struct config *config,
     if (!state_folder(ERASER_JOURNALS_FOLDER, self->folder, sizeof(self->folder))) {
         self->folder[0] = '\0';
     }
-    if ((self->eraser = eraser_open()) == NULL || (self->sampler = hole_sampler_open()) == NULL ||
-        permit_make(&self->permit, &grounds, NULL) != ST_OK) {
-        observer_erase_close(self);
-        return NULL;
-    }
-    return self;
+    self->eraser = eraser_open();
+    self->sampler = hole_sampler_open();
+    self->is_open = self->eraser != NULL && self->sampler != NULL &&
+                    permit_make(&self->permit, &grounds, NULL) == ST_OK;
+    return ST_OK;
 }
 
 /* ---- on the thread ---- */
@@ -198,7 +191,7 @@ static void log_lines(struct observer_erase *self, enum severity severity, struc
     for (const char *at = lines->text; *at != '\0'; at += strspn(at, "\n")) {
         size_t length = strcspn(at, "\n");
         (void)text_clean(line, sizeof(line), at, length);
-        self->note(self->context, severity, line);
+        job_note(self->session, &job_erase, severity, line);
         at += length;
     }
     strbuf_reset(lines);
@@ -214,12 +207,8 @@ static void take_early(struct observer_erase *self)
     }
 }
 
-const char *observer_erase_early(const struct observer_erase *self)
-{
-    return clock_mono_ns() < self->shown_until_ns ? self->shown_early : "";
-}
-
-void observer_erase_tick(struct observer_erase *self, const struct model *model, bool may_erase)
+/* Without may_erase, a turn in progress sends nothing more. */
+static void advance(struct observer_erase *self, const struct model *model, bool may_erase)
 {
     /* A turn that was paused stays so, because its comparisons are from before the cause. */
     if (self->is_running && !may_erase) {
@@ -242,11 +231,21 @@ void observer_erase_tick(struct observer_erase *self, const struct model *model,
         self->mirror_count > 0 && thread_start(&self->thread, turn_entry, self, NULL) == ST_OK;
 }
 
-void observer_erase_close(struct observer_erase *self)
+static void tick_erase(void *state, const struct job_env *env, const struct job_moment *now)
 {
-    if (self == NULL) {
+    struct observer_erase *self = state;
+    if (!self->is_open) {
         return;
     }
+    advance(self, env->model, now->is_free && !now->has_unfinished_move && !now->is_locked);
+    const char *early = clock_mono_ns() < self->shown_until_ns ? self->shown_early : "";
+    state_store_warn(session_store(env->session), WARNING_ERASED_EARLY, early);
+}
+
+/* Waits for the requests in flight. */
+static void close_erase(void *state)
+{
+    struct observer_erase *self = state;
     if (self->is_running) {
         atomic_store(&self->is_paused, true);
         system_event_raise(self->cancel_fd);
@@ -260,5 +259,12 @@ void observer_erase_close(struct observer_erase *self)
     strbuf_destroy(&self->info);
     strbuf_destroy(&self->warnings);
     free(self->mirrors);
-    free(self);
 }
+
+const struct observer_job job_erase = {
+    .name = "mirrors",
+    .state_bytes = sizeof(struct observer_erase),
+    .open = open_erase,
+    .tick = tick_erase,
+    .close = close_erase,
+};

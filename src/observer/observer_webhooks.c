@@ -3,16 +3,29 @@
  *
  * See:   docs/tasks/monitoring.md
  */
-#include "observer_webhooks.h"
+#include <ev.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/model/log_parts.h"
+#include "farshore/core/views/view.h"
 #include "farshore/feeds/state_store.h"
 #include "farshore/session/session_state.h"
 #include "farshore/webhooks/tracker.h"
 #include "farshore/webhooks/webhooks.h"
+#include "job.h"
 #include "observer_check.h"
+
+struct observer_webhooks {
+    struct ev_loop *loop;
+    struct session *session;
+    struct webhooks *webhooks; /* NULL: none is configured */
+    int64_t clear_ns;
+    struct tracker *tracker; /* NULL once closed; the bus still has the sink */
+    const struct observer_check *check;
+    ev_timer timer; /* as often as the session ticks, because a page must not wait for a second */
+    struct region_view regions[CONFIG_MAX_REGIONS]; /* refilled at each tick */
+};
 
 static void log_line(void *context, enum severity severity, const char *text)
 {
@@ -95,16 +108,18 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     report_deliveries(self);
 }
 
-enum fs_status observer_webhooks_open(struct observer_webhooks *self, struct ev_loop *loop,
-                                      struct session *session, const struct config *config,
-                                      struct err *err)
+static enum fs_status open_webhooks(void *state, const struct job_env *env, struct err *err)
 {
+    struct observer_webhooks *self = state;
+    const struct config *config = env->config;
     const double period_s = (double)SESSION_TICK_NS / (double)NS_PER_S;
     if (config->notifications.webhooks.count == 0) {
         return ST_OK;
     }
-    *self = (struct observer_webhooks){
-        .loop = loop, .session = session, .clear_ns = config->verdict.clear_ns};
+    *self = (struct observer_webhooks){.loop = env->loop,
+                                       .session = env->session,
+                                       .clear_ns = config->verdict.clear_ns,
+                                       .check = job_state(env, &job_check)};
     ev_timer_init(&self->timer, on_timer, 0., period_s);
     self->timer.data = self;
     enum fs_status status = webhooks_open(&self->webhooks, config, err);
@@ -116,12 +131,21 @@ enum fs_status observer_webhooks_open(struct observer_webhooks *self, struct ev_
     if (self->tracker == NULL) {
         return err_set(err, ST_NO_MEMORY, "webhooks: out of memory");
     }
-    ev_timer_start(loop, &self->timer);
-    return bus_add_sink(session_bus(session), (struct event_sink){self, on_event}, err);
+    ev_timer_start(env->loop, &self->timer);
+    return bus_add_sink(session_bus(env->session), (struct event_sink){self, on_event}, err);
 }
 
-void observer_webhooks_close(struct observer_webhooks *self)
+static void put_metrics(const void *state, struct strbuf *out)
 {
+    const struct observer_webhooks *self = state;
+    if (self->webhooks != NULL) {
+        webhooks_prometheus(self->webhooks, out);
+    }
+}
+
+static void close_webhooks(void *state)
+{
+    struct observer_webhooks *self = state;
     if (self->loop != NULL) {
         ev_timer_stop(self->loop, &self->timer);
         webhooks_close(self->webhooks, log_line, self);
@@ -129,3 +153,11 @@ void observer_webhooks_close(struct observer_webhooks *self)
         *self = (struct observer_webhooks){0};
     }
 }
+
+const struct observer_job job_webhooks = {
+    .name = "webhook",
+    .state_bytes = sizeof(struct observer_webhooks),
+    .open = open_webhooks,
+    .metrics = put_metrics,
+    .close = close_webhooks,
+};

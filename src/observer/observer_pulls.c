@@ -1,5 +1,5 @@
 /*
- * session_pulls.c - an observer listens to pull requests during an outage or a move, and stores
+ * observer_pulls.c - an observer listens to pull requests during an outage or a move, and stores
  * their inboxes.
  *
  * Why:    a run can make a client pull again only if it knows the client's inbox. A client repeats
@@ -30,7 +30,8 @@
 #include "farshore/core/views/view_kept.h"
 #include "farshore/core/views/view_run.h"
 #include "farshore/net/nats_client.h"
-#include "observe_logins.h"
+#include "farshore/session/observe_logins.h"
+#include "job.h"
 
 #define WRITE_NS (500 * NS_PER_MS)
 #define CLOSE_NS NS_PER_S /* from stopping the connections until they are closed without a wait */
@@ -60,7 +61,7 @@ struct listener {
     struct listener_link links[]; /* one for each observe login of the region */
 };
 
-struct session_pulls {
+struct observer_pulls {
     const struct feed_env *env;
     struct observe_logins *logins;
     struct listener *listener;
@@ -123,7 +124,7 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
 
 /* ---- logins ---- */
 
-static void connect_links(struct session_pulls *pulls)
+static void connect_links(struct observer_pulls *pulls)
 {
     struct listener *listener = pulls->listener;
     for (size_t i = 0; i < listener->region->nats.observe.count; i++) {
@@ -195,7 +196,7 @@ static void write_values(struct listener *listener, bool is_denied)
     free((void *)accounts);
 }
 
-static void serve(struct session_pulls *pulls)
+static void serve(struct observer_pulls *pulls)
 {
     struct listener *listener = pulls->listener;
     connect_links(pulls);
@@ -259,7 +260,7 @@ static bool is_needed(const struct model *model)
     return false;
 }
 
-static enum fs_status begin_listening(struct session_pulls *pulls,
+static enum fs_status begin_listening(struct observer_pulls *pulls,
                                       const struct config_region *region, struct err *err)
 {
     static const struct nats_subscription subscription = {JS_CONSUMER_NEXT "*.*", QUEUED_MSGS,
@@ -295,7 +296,7 @@ static enum fs_status begin_listening(struct session_pulls *pulls,
 
 static enum fs_status disconnect_pulls(void *context, int wait_ms)
 {
-    struct session_pulls *pulls = context;
+    struct observer_pulls *pulls = context;
     if (pulls->listener != NULL) {
         if (nats_client_close(pulls->listener->client, wait_ms) != ST_OK) {
             pulls->has_abandoned = true;
@@ -309,7 +310,7 @@ static enum fs_status disconnect_pulls(void *context, int wait_ms)
 
 static void tick_pulls(void *context, const struct feed_env *env)
 {
-    struct session_pulls *pulls = context;
+    struct observer_pulls *pulls = context;
     struct listener *listener = pulls->listener;
     struct err err = {0};
     const struct config_region *region =
@@ -336,10 +337,10 @@ static void tick_pulls(void *context, const struct feed_env *env)
 
 static enum fs_status open_pulls(const struct feed_env *env, void **out, struct err *err)
 {
-    if (!env->options->is_observer || !strategy_erases_origins(config_strategy(env->config))) {
+    if (!strategy_erases_origins(config_strategy(env->config))) {
         return ST_OK;
     }
-    struct session_pulls *pulls = calloc(1, sizeof(*pulls));
+    struct observer_pulls *pulls = calloc(1, sizeof(*pulls));
     if (pulls == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory");
     }
@@ -350,22 +351,27 @@ static enum fs_status open_pulls(const struct feed_env *env, void **out, struct 
 
 static void stop_pulls(void *context)
 {
-    struct session_pulls *pulls = context;
+    struct observer_pulls *pulls = context;
     observe_logins_stop(pulls->logins);
     nats_client_stop(pulls->listener != NULL ? pulls->listener->client : NULL);
 }
 
 static void close_pulls(void *context)
 {
-    struct session_pulls *pulls = context;
+    struct observer_pulls *pulls = context;
     observe_logins_close(pulls->logins);
     free(pulls);
 }
 
-const struct session_feed feed_pulls = {
+static const struct session_feed feed_pulls = {
     .open = open_pulls,
     .tick = tick_pulls,
     .stop = stop_pulls,
     .disconnect = disconnect_pulls,
     .close = close_pulls,
+};
+
+const struct observer_job job_pulls = {
+    .name = "pull requests",
+    .feed = &feed_pulls,
 };

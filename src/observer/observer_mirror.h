@@ -4,8 +4,8 @@
  * The child alone loads the operator's credentials. It takes the lock only if it has something to create.
  * Thread: one at a time. Times are monotonic.
  */
-#ifndef FARSHORE_CONSOLE_OBSERVER_MIRROR_H
-#define FARSHORE_CONSOLE_OBSERVER_MIRROR_H
+#ifndef FARSHORE_OBSERVER_MIRROR_H
+#define FARSHORE_OBSERVER_MIRROR_H
 
 #include "farshore/base/strbuf.h"
 #include "farshore/config/config_login.h"
@@ -22,6 +22,7 @@ struct digest_set {
     size_t count, capacity;
 };
 
+/* The state of job_mirror. Between turns, other jobs may read earliest_ns and creating_turns. */
 struct observer_mirror {
     const struct config_list *patterns;
     void (*note)(void *context, enum severity severity, const char *text);
@@ -32,6 +33,7 @@ struct observer_mirror {
     int64_t earliest_ns;        /* of the next child */
     int64_t retry_ns;           /* when to try the same work again; INT64_MAX never */
     int64_t backoff_ns;
+    uint64_t creating_turns;     /* the children that have created anything */
     struct copies_view measured; /* when the last child began, which also measured the budget */
     int64_t measured_ns;         /* then; INT64_MIN never */
     char warnings[OBSERVER_WARNINGS][OBSERVER_WARNING_BYTES]; /* for the heartbeat; "" none */
@@ -45,20 +47,12 @@ void observer_mirror_begin(struct observer_mirror *self, const struct config_lis
                            void *context);
 void observer_mirror_end(struct observer_mirror *self);
 
-/* Call it every second. After true, which needs may_start, call run() and then finish(). */
+/* Call it every second. After true, which needs may_start, set output and exit_status, and call finish(). */
 bool observer_mirror_is_due(struct observer_mirror *self, const struct model *model, int64_t now_ns,
                             bool may_start);
 
 /* Treat all work as new: after a run, an outage or an upgrade, setup may decide otherwise. */
 void observer_mirror_forget(struct observer_mirror *self);
-
-/* Run `farshore setup --yes` with an option or two, and replace `output` with what it prints. Returns its exit
- * status, or -1. It blocks. */
-int observer_run_setup(const char *config_path, const char *option, const char *second_option,
-                       struct strbuf *output);
-
-/* Run the child, and set output and exit_status. It blocks, so it must not be called on an event loop. */
-void observer_mirror_run(struct observer_mirror *self, const char *config_path);
 
 /* Log the output, without the warnings of the child before, set `warnings`, and schedule the next one. Returns whether
  * the child has created anything. */

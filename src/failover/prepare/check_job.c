@@ -3,7 +3,7 @@
  *
  * How:   a worker surveys the servers; a second one then evaluates its facts with a copy of the model.
  */
-#include "check_job.h"
+#include "farshore/failover/check_job.h"
 
 #include <string.h>
 #include <unistd.h>

@@ -3,8 +3,8 @@
  */
 #include "support/cmocka_all.h"
 
-#include "console/observer_orphans.h"
 #include "farshore/base/duration.h"
+#include "observer/observer_orphans.h"
 
 static int64_t now_ns;
 
