@@ -115,7 +115,7 @@ static int write_config(const struct discovery *found, const struct options *opt
     return status == ST_OK ? 0 : EXIT_CONFIG;
 }
 
-static const char *next_command(const struct discovery *found)
+static const char *command_to_suggest(const struct discovery *found)
 {
     const struct discovery_region *first = discovery_next_region(found, NULL);
     if (first == NULL) {
@@ -155,7 +155,7 @@ static void print_report(const struct discovery *found, const struct options *op
         strbuf_put_shell(&out, path);
         strbuf_put(&out, " ");
     }
-    printf("%s%s\n", out.text, next_command(found));
+    printf("%s%s\n", out.text, command_to_suggest(found));
     strbuf_destroy(&out);
 }
 

@@ -119,9 +119,9 @@ static void leader_text(const struct model *model, char *out)
 /* The first clause of the line ADVISED. */
 static void step_text(const struct model *model, char *out)
 {
-    struct step_view step;
+    struct next_view step;
 
-    view_step(model, &step);
+    view_next(model, &step);
     size_t length = strcspn(step.text, ";(");
     const char *reason = strstr(step.text, ": ");
     if (reason != NULL && (size_t)(reason - step.text) < length) {

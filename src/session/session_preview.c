@@ -31,7 +31,7 @@ static bool is_same(const struct preview *a, const struct preview *b)
 static void make_preview(const struct model *model, const struct config *config,
                          struct preview *out)
 {
-    struct step_view step;
+    struct next_view step;
     preview_choose(model, &step);
     preview_make(model, &step, config_accept_list(config), alloc_heap(), out);
     out->removes_server = preview_removes_server(model, config_accept_list(config), alloc_heap());
@@ -73,7 +73,7 @@ void session_preview_update(struct session_preview *self, struct loop_queue *loo
 {
     const struct model *model = self->bus->model;
     const struct worker_job job = {run_preview, on_preview_done, self};
-    struct step_view step;
+    struct next_view step;
     char command[ADVICE_BYTES];
     int64_t now_ns = clock_mono_ns();
     if (self->worker != NULL ||
@@ -87,7 +87,7 @@ void session_preview_update(struct session_preview *self, struct loop_queue *loo
         return;
     }
     preview_choose(model, &step);
-    step_command(&step, command);
+    next_command(&step, command);
     bool is_repeated = strcmp(command, self->command) == 0;
     if (is_repeated && now_ns < self->plan_ns) {
         return;

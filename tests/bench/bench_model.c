@@ -182,12 +182,12 @@ static void bench_snapshot(struct bench *bench)
 static void bench_advice(struct bench *bench)
 {
     struct total_loss_view loss;
-    struct step_view step;
+    struct next_view step;
     int64_t begin = clock_ns();
     view_total_loss(bench->model, SIZE_MAX, &loss);
     print_cost("loss of all mirrors", clock_ns() - begin, loss.mirrors);
     begin = clock_ns();
-    view_step(bench->model, &step);
+    view_next(bench->model, &step);
     print_cost("next step", clock_ns() - begin, 1);
 }
 

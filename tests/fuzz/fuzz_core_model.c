@@ -98,13 +98,13 @@ static void read_advice(const struct model *model)
 {
     struct total_loss_view loss;
     struct quorum_advice advice;
-    struct step_view step;
+    struct next_view step;
     struct fence_view fence;
     view_total_loss(model, SIZE_MAX, &loss);
     FS_ASSERT(loss.unknown <= loss.mirrors && (loss.high < 0 || loss.low <= loss.high));
     FS_ASSERT(loss.high < 0 || loss.high >= loss.low);
     view_quorum_advice(model, &advice);
-    view_step(model, &step);
+    view_next(model, &step);
     FS_ASSERT(step.text[0] != '\0');
     for (size_t i = 0; i < view_regions(model); i++) {
         view_fence(model, i, &fence);

@@ -19,7 +19,7 @@ struct plain_verdict {
     bool has_begun;
     uint64_t transitions;
     enum verdict own_link;
-    enum step_kind step;
+    enum next_kind step;
     enum severity step_severity;
     char step_region[WITNESS_NAME_BYTES];
     bool has_step;

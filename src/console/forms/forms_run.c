@@ -104,10 +104,10 @@ static void add_next(struct forms *forms)
 {
     const struct model *model = session_model(forms->host.session);
     struct run_view run;
-    struct step_view step;
+    struct next_view step;
     if (forms->current.live == NULL && forms->current.choice == RUN_KEY_NONE &&
         view_run(model, forms->current.place, &run)) {
-        view_step(model, &step);
+        view_next(model, &step);
         run_form_next(&run, &step, &forms->shown);
     }
 }

@@ -250,13 +250,13 @@ static void open_next(struct forms *forms)
 {
     const struct model *model = session_model(forms->host.session);
     struct run_view run;
-    struct step_view step;
+    struct next_view step;
 
     if (forms->shown.choice_count == 0 || forms->shown.choices[0].key != RUN_KEY_NEXT ||
         !view_run(model, forms->current.place, &run)) {
         return;
     }
-    view_step(model, &step);
+    view_next(model, &step);
     forms_dismiss(forms, SEV_INFO, "");
     if (run.except != NULL && !run_form_is_overtaken(&run, &step)) {
         planning_continue(forms, &run);

@@ -692,13 +692,13 @@ void run_form_choices(const struct run_view *run, const char *stream, bool is_ma
     add_choice(out, 'y', "copy");
 }
 
-bool run_form_is_overtaken(const struct run_view *run, const struct step_view *step)
+bool run_form_is_overtaken(const struct run_view *run, const struct next_view *step)
 {
     return run->state == ACT_STOPPED && step->run == NULL && step->severity == SEV_CRIT &&
            step->verb != NULL && !(run->is_lasting && text_equal(step->verb, run->verb));
 }
 
-void run_form_next(const struct run_view *run, const struct step_view *step, struct ui_form *out)
+void run_form_next(const struct run_view *run, const struct next_view *step, struct ui_form *out)
 {
     char text[sizeof(out->choices[0].text)];
 

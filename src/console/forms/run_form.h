@@ -50,10 +50,10 @@ void run_form_choices(const struct run_view *run, const char *stream, bool is_ma
                       bool is_stopping, struct ui_form *out);
 
 /* True if the run has stopped, and NEXT's step is another plan, as after a region's death during a move. */
-bool run_form_is_overtaken(const struct run_view *run, const struct step_view *step);
+bool run_form_is_overtaken(const struct run_view *run, const struct next_view *step);
 
 /* Add the choice RUN_KEY_NEXT as the first one, if the run has it. `step` is what NEXT advises. */
-void run_form_next(const struct run_view *run, const struct step_view *step, struct ui_form *out);
+void run_form_next(const struct run_view *run, const struct next_view *step, struct ui_form *out);
 
 /* Add the journal's folder after the run's id. `folder` is "" if unknown. */
 void run_form_place(const char *folder, struct ui_form *out);

@@ -106,7 +106,7 @@ static bool is_way_out(enum plan_verb shown)
 /* A dead region leaves no choice, and neither does a failover that has moved some of its streams. */
 static bool is_failover_only_way(const struct model *model, const struct ways_view *ways)
 {
-    struct step_view step;
+    struct next_view step;
     struct alarms_view alarms;
     struct outage_view outage;
 

@@ -13,28 +13,28 @@
 
 #define PLAIN_LIST_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789_-/,"
 
-static const char *const step_words[] = {
-    [STEP_NOTHING] = "nothing",
-    [STEP_WATCH] = "watch",
-    [STEP_WAIT] = "wait",
-    [STEP_RECONNECT] = "reconnect",
-    [STEP_FENCE] = "fence",
-    [STEP_RESCUE] = "rescue",
-    [STEP_PROMOTE] = "promote",
-    [STEP_MOVE_LEADER] = "leader",
-    [STEP_NUDGE] = "nudge",
-    [STEP_RESTART] = "restart",
-    [STEP_REPAIR_LINK] = "repair link",
-    [STEP_UNFENCE] = "unfence",
-    [STEP_RECONCILE] = "reconcile",
-    [STEP_FLIP] = "flip",
-    [STEP_RECLAIM] = "reclaim",
-    [STEP_FAILBACK] = "failback",
-    [STEP_FINISH] = "finish",
-    [STEP_RELIEVE] = "relieve",
-    [STEP_EVACUATE] = "evacuate",
+static const char *const kind_words[] = {
+    [NEXT_NOTHING] = "nothing",
+    [NEXT_WATCH] = "watch",
+    [NEXT_WAIT] = "wait",
+    [NEXT_RECONNECT] = "reconnect",
+    [NEXT_FENCE] = "fence",
+    [NEXT_RESCUE] = "rescue",
+    [NEXT_PROMOTE] = "promote",
+    [NEXT_MOVE_LEADER] = "leader",
+    [NEXT_NUDGE] = "nudge",
+    [NEXT_RESTART] = "restart",
+    [NEXT_REPAIR_LINK] = "repair link",
+    [NEXT_UNFENCE] = "unfence",
+    [NEXT_RECONCILE] = "reconcile",
+    [NEXT_FLIP] = "flip",
+    [NEXT_RECLAIM] = "reclaim",
+    [NEXT_FAILBACK] = "failback",
+    [NEXT_FINISH] = "finish",
+    [NEXT_RELIEVE] = "relieve",
+    [NEXT_EVACUATE] = "evacuate",
 };
-const struct name_table names_step_kind = {step_words, ARRAY_COUNT(step_words)};
+const struct name_table names_next_kind = {kind_words, ARRAY_COUNT(kind_words)};
 
 static const char *const fence_words[] = {
     [FENCE_NOT_NEEDED] = "not needed", [FENCE_OPEN] = "open",     [FENCE_UNCERTAIN] = "uncertain",
@@ -43,7 +43,7 @@ static const char *const fence_words[] = {
 const struct name_table names_fence_window = {fence_words, ARRAY_COUNT(fence_words)};
 
 /* False if the name needs quotes or might be cut off. The options then have a placeholder. */
-static bool print_options(const struct step_view *step, struct step_stream_name name,
+static bool print_options(const struct next_view *step, struct next_stream_name name,
                           char out[ADVICE_BYTES])
 {
     char ref[ADVICE_BYTES] = "";
@@ -65,10 +65,10 @@ static bool print_options(const struct step_view *step, struct step_stream_name 
 }
 
 /* A first name that is not plain is left to the operator, and further ones to the next step. */
-static void add_streams(const struct step_view *step, char out[ADVICE_BYTES])
+static void add_streams(const struct next_view *step, char out[ADVICE_BYTES])
 {
     char options[ADVICE_BYTES];
-    (void)print_options(step, (struct step_stream_name){step->account, step->stream}, options);
+    (void)print_options(step, (struct next_stream_name){step->account, step->stream}, options);
     line_add(out, ADVICE_BYTES, options);
     for (size_t i = 0; i < ARRAY_COUNT(step->more) && step->more[i].stream != NULL; i++) {
         if (print_options(step, step->more[i], options) &&
@@ -78,12 +78,12 @@ static void add_streams(const struct step_view *step, char out[ADVICE_BYTES])
     }
 }
 
-bool step_names_from(const struct step_view *step)
+bool next_names_from(const struct next_view *step)
 {
-    return !step->has_to && (step->kind == STEP_UNFENCE || step->has_from);
+    return !step->has_to && (step->kind == NEXT_UNFENCE || step->has_from);
 }
 
-void step_command(const struct step_view *step, char out[ADVICE_BYTES])
+void next_command(const struct next_view *step, char out[ADVICE_BYTES])
 {
     const char *verb = step->verb != NULL ? step->verb : step->plan;
     line_set(out, ADVICE_BYTES, "");
@@ -104,7 +104,7 @@ void step_command(const struct step_view *step, char out[ADVICE_BYTES])
     } else if (step->acknowledges) {
         line_add(out, ADVICE_BYTES, "acknowledge");
     }
-    if (!resumes && (step_names_from(step) || step->has_to) && step->region != NULL) {
+    if (!resumes && (next_names_from(step) || step->has_to) && step->region != NULL) {
         LINE_ADD(out, ADVICE_BYTES, step->has_to ? " --to " : " --from ",
                  shell_word_is_plain(step->region) ? step->region : "REGION");
     }

@@ -22,7 +22,7 @@
 #define NAME_CHARS_MOST 80 /* of ADVICE_BYTES; a screen shortens a name further if it must */
 
 /* Append a stream's name. A very long one is shortened, so that the rest of the advice still fits. */
-static void text_name(struct step_view *out, const char *name)
+static void text_name(struct next_view *out, const char *name)
 {
     char fitted[NAME_FIT_BYTES];
     int chars = NAME_CHARS_MOST;
@@ -32,14 +32,14 @@ static void text_name(struct step_view *out, const char *name)
     SAY(out, fitted);
 }
 
-static void text_count(struct step_view *out, int64_t count, const char *one, const char *many)
+static void text_count(struct next_view *out, int64_t count, const char *one, const char *many)
 {
     line_count(out->text, sizeof(out->text), count);
     SAY(out, count == 1 ? one : many);
 }
 
 /* Append a text such as "ORDERS and 2 more". */
-void step_say_names(struct step_view *out, const char *first, uint32_t count)
+void next_say_names(struct next_view *out, const char *first, uint32_t count)
 {
     text_name(out, first);
     if (count > 1) {
@@ -48,25 +48,25 @@ void step_say_names(struct step_view *out, const char *first, uint32_t count)
     }
 }
 
-void step_name_stream(const struct situation *now, const char *account, const char *stream,
-                      struct step_view *out)
+void next_name_stream(const struct situation *now, const char *account, const char *stream,
+                      struct next_view *out)
 {
     out->account = now->model != NULL && view_has_several_accounts(now->model) ? account : NULL;
     out->stream = stream;
 }
 
-void step_name_command(const char *verb, struct step_view *out)
+void next_name_command(const char *verb, struct next_view *out)
 {
     char command[ADVICE_BYTES];
     out->verb = NULL;
     out->plan = verb;
     out->has_from = true;
-    step_command(out, command);
+    next_command(out, command);
     SAY(out, ": `farshore ", command, "`");
 }
 
 /* Append a text such as "lose 1,204-1,814 messages (+320/s)". */
-static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
+static void cost_loss(struct next_view *out, const struct total_loss_view *loss)
 {
     bool has_range = loss->unknown < loss->mirrors || loss->mirrors == 0;
     int64_t likely = total_loss_likely(loss);
@@ -109,7 +109,7 @@ static void cost_loss(struct step_view *out, const struct total_loss_view *loss)
     }
 }
 
-void step_text_blind(const struct step_region *region, struct step_view *out)
+void next_text_blind(const struct next_region *region, struct next_view *out)
 {
     SAY(out,
         region->now->is_link_blind
@@ -118,7 +118,7 @@ void step_text_blind(const struct step_region *region, struct step_view *out)
     COST(out, "meanwhile, run farshore on another machine");
 }
 
-void step_text_refilling(const struct step_region *region, struct step_view *out)
+void next_text_refilling(const struct next_region *region, struct next_view *out)
 {
     (void)region;
     SAY(out, "wait: this process was suspended, and is polling all regions again");
@@ -126,7 +126,7 @@ void step_text_refilling(const struct step_region *region, struct step_view *out
 
 /* The loss is precomputed only for a region that is down. Otherwise this scans all streams. */
 static struct total_loss_view region_loss(const struct situation *now,
-                                          const struct step_region *region)
+                                          const struct next_region *region)
 {
     struct total_loss_view loss = region->loss;
     if (now->model != NULL && region->verdict != VERDICT_DOWN && region->has_origins) {
@@ -135,13 +135,13 @@ static struct total_loss_view region_loss(const struct situation *now,
     return loss;
 }
 
-void step_cost_loss(const struct step_region *region, struct step_view *out)
+void next_cost_loss(const struct next_region *region, struct next_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
     cost_loss(out, &loss);
 }
 
-void step_text_partition(const struct step_region *region, struct step_view *out)
+void next_text_partition(const struct next_region *region, struct next_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
     SAY(out, "repair the ", region->now->strategy->words->links, " of ", region->name,
@@ -154,7 +154,7 @@ void step_text_partition(const struct step_region *region, struct step_view *out
     }
 }
 
-void step_text_unreachable(const struct step_region *region, struct step_view *out)
+void next_text_unreachable(const struct next_region *region, struct next_view *out)
 {
     if (region->is_draining) {
         SAY(out, "restart or stop the servers of ", region->name,
@@ -167,7 +167,7 @@ void step_text_unreachable(const struct step_region *region, struct step_view *o
     COST(out, "a failover now would cause split brain");
 }
 
-void step_text_flapping(const struct step_region *region, struct step_view *out)
+void next_text_flapping(const struct next_region *region, struct next_view *out)
 {
     out->left_ns = region->clear_left_ns;
     if (region->has_failed_over && !region->is_lost && region->clear_left_ns > 0) {
@@ -180,7 +180,7 @@ void step_text_flapping(const struct step_region *region, struct step_view *out)
     SAY(out, "wait until ", region->name, " is stable: the region keeps failing and recovering");
 }
 
-void step_text_suspect(const struct step_region *region, struct step_view *out)
+void next_text_suspect(const struct next_region *region, struct next_view *out)
 {
     if (region->was_apart) {
         const struct strategy_words *words = region->now->strategy->words;
@@ -227,7 +227,7 @@ void step_text_suspect(const struct step_region *region, struct step_view *out)
     out->left_ns = region->hold_left_ns;
 }
 
-void step_text_no_target(const struct step_region *region, struct step_view *out)
+void next_text_no_target(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "repair ", region->target != NULL ? region->target : "the standby",
         region->is_target_off    ? " (JetStream is disabled there)"
@@ -237,7 +237,7 @@ void step_text_no_target(const struct step_region *region, struct step_view *out
 }
 
 /* After a failover of some streams, the advice is about the others. */
-static void say_fail_over(const struct step_region *region, struct step_view *out)
+static void say_fail_over(const struct next_region *region, struct next_view *out)
 {
     char name[VIEW_QUALIFIED_BYTES];
     SAY(out, "fail over to ", region->target != NULL ? region->target : "the standby");
@@ -245,13 +245,13 @@ static void say_fail_over(const struct step_region *region, struct step_view *ou
         const char *account =
             view_has_several_accounts(region->now->model) ? region->remaining_account : NULL;
         SAY(out, " (still down: ");
-        step_say_names(out, view_qualified(account, region->remaining.first, name),
+        next_say_names(out, view_qualified(account, region->remaining.first, name),
                        region->remaining.count);
         SAY(out, ")");
     }
 }
 
-void step_text_fence(const struct step_region *region, struct step_view *out)
+void next_text_fence(const struct next_region *region, struct next_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
     /* If there is no loss estimate at all, recommend only the fence, which can be undone. But only a failover takes over an unfinished move. */
@@ -272,7 +272,7 @@ void step_text_fence(const struct step_region *region, struct step_view *out)
     out->left_ns = region->fence.left_ns;
 }
 
-void step_text_unknown_loss(const struct step_region *region, struct step_view *out)
+void next_text_unknown_loss(const struct next_region *region, struct next_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
     SAY(out, "check the loss on a console that was running before ", region->name,
@@ -287,14 +287,14 @@ static bool needs_file(const struct situation *now)
     return now->is_account_only || !strategy_has_verb(now->strategy, VERB_OFFLINE);
 }
 
-void step_text_unconfigured(const struct step_region *region, struct step_view *out)
+void next_text_unconfigured(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     const struct total_loss_view loss = region_loss(now, region);
     if (region->outdated > 0) {
         out->plan = "failover";
         SAY(out, "run `farshore plan failover`, which says how to get the current config of ");
-        step_say_names(out, region->unconfigured_name, region->unconfigured);
+        next_say_names(out, region->unconfigured_name, region->unconfigured);
         SAY(out, ": no observer was watching until the outage");
         COST(out, needs_file(now) ? "later changes are lost, unless you add --stream-config FILE"
                   : now->is_unobserved ? "in a shell, start the observer first: without it, each "
@@ -303,26 +303,26 @@ void step_text_unconfigured(const struct step_region *region, struct step_view *
         return;
     }
     if (loss.unknown - loss.partial == loss.mirrors) {
-        step_text_unknown_loss(region, out);
+        next_text_unknown_loss(region, out);
         return;
     }
     out->plan = "failover";
     SAY(out, "find the config of ");
-    step_say_names(out, region->unconfigured_name, region->unconfigured);
+    next_say_names(out, region->unconfigured_name, region->unconfigured);
     SAY(out, ": ", now->strategy->words->config_need, ", and this process never saw it");
     COST(out, needs_file(now)
                   ? "pass a saved config with `farshore plan failover --stream-config FILE`"
                   : "`farshore plan failover` gets the config from the meta leader");
 }
 
-void step_text_unknown_fence(const struct step_region *region, struct step_view *out)
+void next_text_unknown_fence(const struct next_region *region, struct next_view *out)
 {
     out->plan = "failover";
     SAY(out, "run `farshore plan failover` to see whether ", region->name,
         " can still be fenced: its servers or the server versions are unknown");
 }
 
-void step_text_promote(const struct step_region *region, struct step_view *out)
+void next_text_promote(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     const struct total_loss_view loss = region_loss(now, region);
@@ -343,7 +343,7 @@ void step_text_promote(const struct step_region *region, struct step_view *out)
     out->verb = "failover";
 }
 
-void step_text_failover_with_rescue(const struct step_region *region, struct step_view *out)
+void next_text_failover_with_rescue(const struct next_region *region, struct next_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
     say_fail_over(region, out);
@@ -354,7 +354,7 @@ void step_text_failover_with_rescue(const struct step_region *region, struct ste
     out->verb = "failover";
 }
 
-void step_text_keeper(const struct step_region *region, struct step_view *out)
+void next_text_keeper(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "restart ", region->keeper,
         ", and no other server: it still has the old subjects of ");
@@ -363,7 +363,7 @@ void step_text_keeper(const struct step_region *region, struct step_view *out)
               "once it is leader");
 }
 
-void step_text_link(const struct step_region *region, struct step_view *out)
+void next_text_link(const struct next_region *region, struct next_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
     SAY(out, "repair the ", region->now->strategy->words->link, " between ", region->name, " and ",
@@ -373,24 +373,24 @@ void step_text_link(const struct step_region *region, struct step_view *out)
     cost_loss(out, &loss);
 }
 
-void step_text_asleep(const struct step_region *region, struct step_view *out)
+void next_text_asleep(const struct next_region *region, struct next_view *out)
 {
     if (region->is_nudge_futile) {
-        out->kind = STEP_WAIT;
+        out->kind = NEXT_WAIT;
         SAY(out, "wait for mirror ");
-        step_say_names(out, region->asleep_name, region->asleep);
+        next_say_names(out, region->asleep_name, region->asleep);
         SAY(out, " to reconnect: a mirror in back-off retries within about a minute");
         COST(out, "a nudge needs a mirror with several replicas, and an origin with a leader");
         return;
     }
     SAY(out, "reconnect mirror ");
-    step_say_names(out, region->asleep_name, region->asleep);
+    next_say_names(out, region->asleep_name, region->asleep);
     out->plan = "nudge";
     SAY(out, " with `farshore plan nudge`: the origin is back, but the mirror is in back-off");
     COST(out, "or wait: a mirror retries by itself within about a minute");
 }
 
-void step_text_sick(const struct step_region *region, struct step_view *out)
+void next_text_sick(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "check mirror ");
     text_name(out, region->now->sick);
@@ -404,7 +404,7 @@ void step_text_sick(const struct step_region *region, struct step_view *out)
     }
 }
 
-void step_text_stalled(const struct step_region *region, struct step_view *out)
+void next_text_stalled(const struct next_region *region, struct next_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
     if (region->servers > 0 && 2 * region->servers_up <= region->servers) {
@@ -419,24 +419,24 @@ void step_text_stalled(const struct step_region *region, struct step_view *out)
     cost_loss(out, &loss);
 }
 
-void step_text_unreported(const struct step_region *region, struct step_view *out)
+void next_text_unreported(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "check mirror ");
     text_name(out, region->unreported_name);
     SAY(out, ": its origin was never seen, so its lag is unknown");
 }
 
-void step_text_late(const struct step_region *region, struct step_view *out)
+void next_text_late(const struct next_region *region, struct next_view *out)
 {
     const struct total_loss_view loss = region_loss(region->now, region);
     SAY(out, "watch mirror ");
-    step_say_names(out, region->late_name, region->late);
+    next_say_names(out, region->late_name, region->late);
     SAY(out, ": the lag is over the limit");
     COST(out, "a failover now would ");
     cost_loss(out, &loss);
 }
 
-void step_text_no_lock(const struct step_region *region, struct step_view *out)
+void next_text_no_lock(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     if (now->lock_home == NULL || strategy_is_across_domains(now->strategy)) {
@@ -452,7 +452,7 @@ void step_text_no_lock(const struct step_region *region, struct step_view *out)
          ", which does not respond: delete it first with `nats kv del FARSHORE_LOCK`");
 }
 
-void step_text_state_trouble(const struct step_region *region, struct step_view *out)
+void next_text_state_trouble(const struct next_region *region, struct next_view *out)
 {
     const char *trouble = view_state_trouble(region->now->model);
     SAY(out, "run `farshore check`: ", trouble != NULL ? trouble : "");
@@ -460,21 +460,21 @@ void step_text_state_trouble(const struct step_region *region, struct step_view 
               "observer saves");
 }
 
-void step_text_dead_observer(const struct step_region *region, struct step_view *out)
+void next_text_dead_observer(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "restart the observer on ", region->now->dead_observer,
         ": it has stopped saving the state");
     COST(out, "without it, a failover takes longer and redelivers more messages");
 }
 
-void step_text_not_ready(const struct step_region *region, struct step_view *out)
+void next_text_not_ready(const struct next_region *region, struct next_view *out)
 {
     const struct last_check_view *check = &region->now->check;
     SAY(out, "run `farshore check`: ", check->text);
     COST(out, check->is_stop && check->problem != NULL ? check->problem : "");
 }
 
-void step_text_dead_watcher(const struct step_region *region, struct step_view *out)
+void next_text_dead_watcher(const struct next_region *region, struct next_view *out)
 {
     char warning[WATCHER_WARNING_BYTES];
     (void)view_watcher_warning(region->now->model, warning);
@@ -482,7 +482,7 @@ void step_text_dead_watcher(const struct step_region *region, struct step_view *
     COST(out, "until then, its links keep what the server deletes, and can fill the disk");
 }
 
-void step_text_clearing(const struct step_region *region, struct step_view *out)
+void next_text_clearing(const struct next_region *region, struct next_view *out)
 {
     int64_t left_s = (region->clear_left_ns + NS_PER_S - 1) / NS_PER_S;
     SAY(out, "wait ");
@@ -491,13 +491,13 @@ void step_text_clearing(const struct step_region *region, struct step_view *out)
     out->left_ns = region->clear_left_ns;
 }
 
-void step_text_trouble(const struct step_region *region, struct step_view *out)
+void next_text_trouble(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "repair ", region->name, ": ", region->reason != NULL ? region->reason : "");
     COST(out, region->is_target ? "until then a failover to this region may not be possible" : "");
 }
 
-void step_text_silent_peers(const struct step_region *region, struct step_view *out)
+void next_text_silent_peers(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "repair the servers that do not respond to the meta leader: ");
     line_count(out->text, sizeof(out->text), region->now->silent_peers);
@@ -506,7 +506,7 @@ void step_text_silent_peers(const struct step_region *region, struct step_view *
     COST(out, "until then the quorum may not survive the loss of a region");
 }
 
-void step_text_move(const struct step_region *region, struct step_view *out)
+void next_text_move(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "move the meta leader out of ", region->name,
         ": losing the primary would also force an election");
@@ -516,18 +516,18 @@ void step_text_move(const struct step_region *region, struct step_view *out)
               "an outage");
 }
 
-void step_text_refused_messages(const struct step_region *region, struct step_view *out)
+void next_text_refused_messages(const struct next_region *region, struct next_view *out)
 {
     const char *first = "";
     uint32_t count = unrecovered_count_refusing(region->now->model, &first);
     SAY(out, "run `farshore plan reconcile`: refused or conflicting messages of ");
-    step_say_names(out, first, count);
+    next_say_names(out, first, count);
     SAY(out, " still wait");
     COST(out, "they are in " TAIL_REFUSED_PREFIX "*, without a mirror: append them, or remove "
               "that stream");
 }
 
-void step_text_healthy(const struct step_region *region, struct step_view *out)
+void next_text_healthy(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "nothing to do");
     if (region->now->model != NULL && unrecovered_has_unread(region->now->model)) {

@@ -15,7 +15,7 @@
 #define VALUE_SHOWN 40 /* bytes; enough for any IP address */
 
 /* Append a DNS name without its trailing dot. */
-static void text_name(struct step_view *out, const char *name)
+static void text_name(struct next_view *out, const char *name)
 {
     SAY(out, name);
     size_t length = strlen(out->text);
@@ -25,7 +25,7 @@ static void text_name(struct step_view *out, const char *name)
 }
 
 /* Append "api.example.org still points" or "3 records still point". */
-static void text_names(struct step_view *out, uint32_t count, const char *name)
+static void text_names(struct next_view *out, uint32_t count, const char *name)
 {
     if (count == 1) {
         text_name(out, name);
@@ -36,7 +36,7 @@ static void text_names(struct step_view *out, uint32_t count, const char *name)
     SAY(out, " records still point");
 }
 
-static void cost_ttl(struct step_view *out, int64_t ttl_s)
+static void cost_ttl(struct next_view *out, int64_t ttl_s)
 {
     if (ttl_s >= 0) {
         COST(out, "clients may use the old address for up to ");
@@ -46,7 +46,7 @@ static void cost_ttl(struct step_view *out, int64_t ttl_s)
 }
 
 /* Does the region that DNS should point to lack workloads of the dead region? If so, that is the cost. */
-static bool cost_workloads(const struct step_region *region, struct step_view *out)
+static bool cost_workloads(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     uint32_t index = (uint32_t)(region - now->regions);
@@ -58,7 +58,7 @@ static bool cost_workloads(const struct step_region *region, struct step_view *o
     return true;
 }
 
-void step_text_flip(const struct step_region *region, struct step_view *out)
+void next_text_flip(const struct next_region *region, struct next_view *out)
 {
     bool is_down = region->verdict == VERDICT_DOWN;
     const struct model *model = region->now->model;
@@ -78,7 +78,7 @@ void step_text_flip(const struct step_region *region, struct step_view *out)
     }
 }
 
-void step_text_endpoint(const struct step_region *region, struct step_view *out)
+void next_text_endpoint(const struct next_region *region, struct next_view *out)
 {
     const struct flip_view *flip = &region->now->flip;
     out->region = flip->to;
@@ -88,24 +88,24 @@ void step_text_endpoint(const struct step_region *region, struct step_view *out)
     cost_ttl(out, flip->ttl_s);
 }
 
-void step_text_failing_home(const struct step_region *region, struct step_view *out)
+void next_text_failing_home(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     SAY(out, "repair the endpoint of ", now->dns_home->name, " (", now->home_endpoint.fault,
         "), and then point DNS there");
     if (!cost_workloads(region, out) && region->dns_names > 0 && !now->has_no_writes &&
-        step_region_is_up(region) && now->flip.failing == NULL) {
+        next_region_is_up(region) && now->flip.failing == NULL) {
         COST(out, "until then the clients of ", region->name, " write through the gateway");
     }
 }
 
-void step_text_home_clearing(const struct step_region *region, struct step_view *out)
+void next_text_home_clearing(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "wait: the endpoint of ", region->now->dns_home->name,
         " has only just recovered, so leave DNS in ", region->name, " for now");
 }
 
-void step_text_diverted(const struct step_region *region, struct step_view *out)
+void next_text_diverted(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "repair the DNS health check of ", region->name,
         ", or move the streams: the provider failed ");
@@ -115,7 +115,7 @@ void step_text_diverted(const struct step_region *region, struct step_view *out)
          " accepts writes; a flip does not help, because the records are unchanged");
 }
 
-void step_text_unpinned(const struct step_region *region, struct step_view *out)
+void next_text_unpinned(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "flip DNS to ", region->name, ": only a failing health check keeps ");
     text_name(out, region->now->dns_unpinned);
@@ -123,7 +123,7 @@ void step_text_unpinned(const struct step_region *region, struct step_view *out)
     COST(out, "without the flip, clients return to the old region when its check recovers");
 }
 
-void step_text_flip_blocked(const struct step_region *region, struct step_view *out)
+void next_text_flip_blocked(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     SAY(out, "do not flip DNS to ", now->dns_home->name, " yet: ", now->flip_blocker,
@@ -136,7 +136,7 @@ void step_text_flip_blocked(const struct step_region *region, struct step_view *
 }
 
 /* The first of the values: "203.0.113.9 and others". */
-static void text_value(struct step_view *out, const char *values)
+static void text_value(struct next_view *out, const char *values)
 {
     char first[VALUE_SHOWN + 1];
     size_t length = strcspn(values, " ");
@@ -144,7 +144,7 @@ static void text_value(struct step_view *out, const char *values)
     SAY(out, first, length > VALUE_SHOWN ? "..." : values[length] != '\0' ? " and others" : "");
 }
 
-void step_text_foreign(const struct step_region *region, struct step_view *out)
+void next_text_foreign(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     SAY(out, "flip DNS to ", now->dns_home->name, ": ");
@@ -155,7 +155,7 @@ void step_text_foreign(const struct step_region *region, struct step_view *out)
     COST(out, "first find out who changed the record, and why: the change may be repeated");
 }
 
-void step_text_spreading(const struct step_region *region, struct step_view *out)
+void next_text_spreading(const struct next_region *region, struct next_view *out)
 {
     char left[DURATION_TEXT_BYTES];
     out->left_ns = region->now->dns_left_ns;
@@ -163,7 +163,7 @@ void step_text_spreading(const struct step_region *region, struct step_view *out
     SAY(out, "wait ", left, ": resolvers may still have the old DNS answer cached");
 }
 
-void step_text_nowhere(const struct step_region *region, struct step_view *out)
+void next_text_nowhere(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "restore the DNS record ");
     text_name(out, region->now->dns_empty);

@@ -11,7 +11,7 @@
 #include "farshore/core/formats/login_refusal.h"
 
 /* Append the text, or as many whole words as fit. */
-static void text_words(struct step_view *out, const char *words)
+static void text_words(struct next_view *out, const char *words)
 {
     static const char more[] = " ...";
     size_t used = strlen(out->text);
@@ -30,7 +30,7 @@ static void text_words(struct step_view *out, const char *words)
     }
 }
 
-void step_text_login(const struct step_region *region, struct step_view *out)
+void next_text_login(const struct next_region *region, struct next_view *out)
 {
     const char *remedy = login_refusal_remedy(region->login_fault);
     SAY(out, remedy != NULL ? remedy : "fix nats.view", remedy != NULL ? " for " : " of ",
@@ -39,14 +39,14 @@ void step_text_login(const struct step_region *region, struct step_view *out)
     COST(out, "until then the region's servers and streams are unknown");
 }
 
-void step_text_no_login(const struct step_region *region, struct step_view *out)
+void next_text_no_login(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "fix the credentials of ", region->name, ": ");
     text_words(out, login_unreadable_cause(region->conn_fault));
     COST(out, "waiting does not help; `farshore config check` shows the line to fix");
 }
 
-void step_text_unjudged(const struct step_region *region, struct step_view *out)
+void next_text_unjudged(const struct next_region *region, struct next_view *out)
 {
     bool is_region = region->verdict == VERDICT_UNKNOWN || region->verdict == VERDICT_BLIND;
     SAY(out, "wait: ", is_region ? region->name : "the meta group",

@@ -32,7 +32,7 @@ static bool is_small_queue(const struct model *model, const struct coverage_view
            fate.emptied == EMPTY_FOR_LIMIT;
 }
 
-void step_text_bare(const struct step_region *region, struct step_view *out)
+void next_text_bare(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     struct observer_view observer = {0};
@@ -42,7 +42,7 @@ void step_text_bare(const struct step_region *region, struct step_view *out)
     }
     out->setup = "--mirrors";
     SAY(out, "create a mirror of ");
-    step_say_names(out, view_qualified(now->coverage.shown_account, now->coverage.stream, name),
+    next_say_names(out, view_qualified(now->coverage.shown_account, now->coverage.stream, name),
                    now->coverage.bare);
     SAY(out, " in ", now->coverage.standby, ": a failover from ", region->name,
         now->coverage.bare > 1 ? " would lose all their messages" : " would lose all its messages");
@@ -66,28 +66,28 @@ void step_text_bare(const struct step_region *region, struct step_view *out)
     COST(out, "list streams that may be lost under objectives.accept_loss");
 }
 
-void step_text_tailless(const struct step_region *region, struct step_view *out)
+void next_text_tailless(const struct next_region *region, struct next_view *out)
 {
     out->setup = "--tail-mirrors";
     SAY(out, "run `farshore setup --tail-mirrors`: there is no tail mirror of ");
-    step_say_names(out, region->tailless.first, region->tailless.count);
+    next_say_names(out, region->tailless.first, region->tailless.count);
     out->is_cost_loss = true;
     COST(out, "until then a failover may lose the unreplicated messages for good");
 }
 
-static void cost_recreating(const char *mirror, struct step_view *out)
+static void cost_recreating(const char *mirror, struct next_view *out)
 {
     COST(out, "run `nats stream rm ", shell_word_is_plain(mirror) ? mirror : "MIRROR",
          "`, then `farshore setup --mirrors`");
 }
 
 /* A restart replays the entry that stopped the replica, so it helps only if the disk was at fault. */
-void step_text_broken(const struct step_region *region, struct step_view *out)
+void next_text_broken(const struct next_region *region, struct next_view *out)
 {
     bool has_origin = region->verdict == VERDICT_OK && region->is_broken_origin_up;
     out->region = region->target;
     SAY(out, has_origin ? "delete mirror " : "check the server log for mirror ");
-    step_say_names(out, region->broken.first, region->broken.count);
+    next_say_names(out, region->broken.first, region->broken.count);
     SAY(out, has_origin ? " and create it again" : "", ": it has no quorum, and its replica on ",
         region->broken_server, " has stopped");
     if (has_origin) {
@@ -101,11 +101,11 @@ void step_text_broken(const struct step_region *region, struct step_view *out)
 }
 
 /* The deletion may have been meant, so the step has no command to paste. */
-void step_text_stranded(const struct step_region *region, struct step_view *out)
+void next_text_stranded(const struct next_region *region, struct next_view *out)
 {
     const struct stranded *stranded = &region->now->stranded;
     SAY(out, "move ");
-    step_say_names(out, stranded->stream, stranded->count);
+    next_say_names(out, stranded->stream, stranded->count);
     SAY(out, " out of ", region->name,
         ": the clients that left with the other streams cannot reach ",
         stranded->count > 1 ? "them" : "it");
@@ -115,12 +115,12 @@ void step_text_stranded(const struct step_region *region, struct step_view *out)
          "`, or list local streams under objectives.accept_loss");
 }
 
-void step_text_orphaned(const struct step_region *region, struct step_view *out)
+void next_text_orphaned(const struct next_region *region, struct next_view *out)
 {
     const struct strategy *strategy = region->now->strategy;
     const char *origin = region->now->orphaned, *home = region->now->orphaned_region->name;
     SAY(out, "find out why ");
-    step_say_names(out, origin, 1);
+    next_say_names(out, origin, 1);
     SAY(out, " was deleted: only its mirror remains");
     if (life_next(strategy, VERB_PROMOTE, LIFE_ORPHANED) == NULL) {
         COST(out, "before you create the stream again, save the mirror with `nats stream "
@@ -136,29 +136,29 @@ void step_text_orphaned(const struct step_region *region, struct step_view *out)
                                             : "delete the mirror and any tail mirror");
 }
 
-void step_text_leaderless(const struct step_region *region, struct step_view *out)
+void next_text_leaderless(const struct next_region *region, struct next_view *out)
 {
     out->region = region->target;
     SAY(out, "check the server logs for mirror ");
-    step_say_names(out, region->leaderless.first, region->leaderless.count);
+    next_say_names(out, region->leaderless.first, region->leaderless.count);
     SAY(out, ": it has no leader");
     COST(out, "until then it copies nothing; if this lasts, ");
     cost_recreating(region->leaderless.first, out);
 }
 
-void step_text_empty_broken(const struct step_region *region, struct step_view *out)
+void next_text_empty_broken(const struct next_region *region, struct next_view *out)
 {
     out->plan = "failover";
     out->creates_empty = true;
     out->account = region->broken_origin.account;
     out->stream = region->broken_origin.stream;
     SAY(out, "run `farshore plan failover --create-empty ");
-    step_say_names(out, out->stream, 1);
+    next_say_names(out, out->stream, 1);
     SAY(out, "`: its mirror has no quorum, and holds no message");
     COST(out, "the stream starts empty, without the messages that only its origin has");
 }
 
-void step_text_unmirrored(const struct step_region *region, struct step_view *out)
+void next_text_unmirrored(const struct next_region *region, struct next_view *out)
 {
     char name[VIEW_QUALIFIED_BYTES];
     bool is_one = region->unmirrored == 1;
@@ -169,7 +169,7 @@ void step_text_unmirrored(const struct step_region *region, struct step_view *ou
     out->stream = region->unmirrored_names[0].stream;
     memcpy(out->more, region->unmirrored_names + 1, sizeof(out->more));
     SAY(out, "create ");
-    step_say_names(out, view_qualified(out->account, out->stream, name), region->unmirrored);
+    next_say_names(out, view_qualified(out->account, out->stream, name), region->unmirrored);
     SAY(out, " empty in ", region->successor->name,
         is_one ? ", without its messages" : ", without their messages",
         is_one ? ": it is down, and has no mirror" : ": they are down, and have no mirror");

@@ -13,7 +13,7 @@
 #include "farshore/core/formats/plan_names.h"
 #include "farshore/core/util/wide.h"
 
-static void cost_split_brain_writes(struct step_view *out, const struct moved_view *moved)
+static void cost_split_brain_writes(struct next_view *out, const struct moved_view *moved)
 {
     if (moved->strays > 0) {
         COST(out, "; split-brain writes so far: ", moved->tail < 0 ? "at most " : "");
@@ -21,7 +21,7 @@ static void cost_split_brain_writes(struct step_view *out, const struct moved_vi
     }
 }
 
-void step_text_split(const struct step_region *region, struct step_view *out)
+void next_text_split(const struct next_region *region, struct next_view *out)
 {
     bool has_name = region->moved.server != NULL && region->moved.server[0] != '\0';
     SAY(out, "fence ", region->name, " again: SPLIT BRAIN, ",
@@ -32,7 +32,7 @@ void step_text_split(const struct step_region *region, struct step_view *out)
     cost_split_brain_writes(out, &region->moved);
 }
 
-void step_text_back(const struct step_region *region, struct step_view *out)
+void next_text_back(const struct next_region *region, struct next_view *out)
 {
     out->is_returning = true;
     if (region->is_gated && region->moved.state == MOVED_UNREPORTED) {
@@ -64,7 +64,7 @@ void step_text_back(const struct step_region *region, struct step_view *out)
     cost_split_brain_writes(out, &region->moved);
 }
 
-void step_text_served(const struct step_region *region, struct step_view *out)
+void next_text_served(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "repair ", region->name, ": the region is DOWN, and has the only copy of ",
         region->served);
@@ -76,7 +76,7 @@ void step_text_served(const struct step_region *region, struct step_view *out)
     COST(out, "writes are failing; messages written since the failover exist only in that region");
 }
 
-void step_text_away(const struct step_region *region, struct step_view *out)
+void next_text_away(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     char clock[DURATION_TEXT_BYTES];
@@ -107,14 +107,14 @@ void step_text_away(const struct step_region *region, struct step_view *out)
     if (now->orphaned_region == region &&
         life_next(now->strategy, VERB_PROMOTE, LIFE_ORPHANED) == NULL) {
         SAY(out, "; to create ");
-        step_say_names(out, now->orphaned, 1);
+        next_say_names(out, now->orphaned, 1);
         SAY(out, " again, first delete its mirror and its subject in " PAIR_NOTES);
     }
     COST(out, region->successor->serves > 0 ? "; until then there is no standby" : "",
          ADVICE_STOP_FROZEN);
 }
 
-void step_text_moving_back(const struct step_region *region, struct step_view *out)
+void next_text_moving_back(const struct next_region *region, struct next_view *out)
 {
     out->plan = "return";
     SAY(out, "cancel the move of ", region->misplaced, " back to ", region->name,
@@ -122,7 +122,7 @@ void step_text_moving_back(const struct step_region *region, struct step_view *o
     COST(out, "otherwise the stream moves back by itself as soon as ", region->name, " returns");
 }
 
-void step_text_returning(const struct step_region *region, struct step_view *out)
+void next_text_returning(const struct next_region *region, struct next_view *out)
 {
     out->is_returning = true;
     SAY(out, "finish the return of ", region->name, ": ");
@@ -133,13 +133,13 @@ void step_text_returning(const struct step_region *region, struct step_view *out
     COST(out, "`farshore plan return` shows the progress; reconcile once all servers are up");
 }
 
-void step_text_starting(const struct step_region *region, struct step_view *out)
+void next_text_starting(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "wait: ", region->name,
         " is coming back: ", region->reason != NULL ? region->reason : "");
 }
 
-void step_text_acting(const struct situation *now, struct step_view *out)
+void next_text_acting(const struct situation *now, struct next_view *out)
 {
     if (now->overdue_verb == NULL) {
         SAY(out, "wait: a run is in progress, ", now->acting);
@@ -153,7 +153,7 @@ void step_text_acting(const struct situation *now, struct step_view *out)
     COST(out, "its process may have been killed; streams that it fenced accept no writes");
 }
 
-static void advise_resume(const struct situation *now, const char *run, struct step_view *out)
+static void advise_resume(const struct situation *now, const char *run, struct next_view *out)
 {
     const struct run_view *stopped = &now->stopped;
     out->run = run;
@@ -175,7 +175,7 @@ static void advise_resume(const struct situation *now, const char *run, struct s
 }
 
 /* If a run has stopped halfway, advise resuming it and return true. */
-static bool advise_open_run(const struct situation *now, struct step_view *out)
+static bool advise_open_run(const struct situation *now, struct next_view *out)
 {
     if (now->open_run != NULL) {
         advise_resume(now, now->open_run, out);
@@ -183,7 +183,7 @@ static bool advise_open_run(const struct situation *now, struct step_view *out)
     return now->open_run != NULL;
 }
 
-void step_text_open(const struct step_region *region, struct step_view *out)
+void next_text_open(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     advise_resume(now, now->open_run != NULL ? now->open_run : now->open_failover, out);
@@ -193,7 +193,7 @@ void step_text_open(const struct step_region *region, struct step_view *out)
                                : " may reject writes");
 }
 
-void step_text_unfinished(const struct step_region *region, struct step_view *out)
+void next_text_unfinished(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     const struct alarm_view *alarm = &now->alarms.first[ALARM_UNFINISHED];
@@ -201,13 +201,13 @@ void step_text_unfinished(const struct step_region *region, struct step_view *ou
     char text[ALARM_TEXT_BYTES];
     if (run != NULL) {
         advise_resume(now, run, out);
-        out->kind = STEP_PROMOTE;
+        out->kind = NEXT_PROMOTE;
     } else {
         out->verb = now->unfinished.verb;
         unsigned traits = run_traits_of(out->verb);
-        out->kind = (traits & RUN_FULL_FAILOVER) != 0   ? STEP_PROMOTE
-                    : (traits & RUN_ONLY_RECLAIMS) != 0 ? STEP_RECLAIM
-                                                        : STEP_FINISH;
+        out->kind = (traits & RUN_FULL_FAILOVER) != 0   ? NEXT_PROMOTE
+                    : (traits & RUN_ONLY_RECLAIMS) != 0 ? NEXT_RECLAIM
+                                                        : NEXT_FINISH;
         SAY(out, "run ", out->verb, text_equal(out->verb, alarm->verb) ? " again" : "",
             ", which plans only what remains");
     }
@@ -215,17 +215,17 @@ void step_text_unfinished(const struct step_region *region, struct step_view *ou
     COST(out, text, ": until then its writes, reads and consumers may fail");
 }
 
-void step_text_in_snapshot(const struct step_region *region, struct step_view *out)
+void next_text_in_snapshot(const struct next_region *region, struct next_view *out)
 {
-    step_name_stream(region->now, region->in_snapshot.account, region->in_snapshot.stream, out);
+    next_name_stream(region->now, region->in_snapshot.account, region->in_snapshot.stream, out);
     SAY(out, "unfence ");
-    step_say_names(out, out->stream, 1);
-    step_name_command("unfence", out);
+    next_say_names(out, out->stream, 1);
+    next_name_command("unfence", out);
     COST(out, "until then its writes are failing; ", region->name,
          " has all its messages, and a stopped failover has deleted its mirror");
 }
 
-void step_text_unserved(const struct step_region *region, struct step_view *out)
+void next_text_unserved(const struct next_region *region, struct next_view *out)
 {
     if (advise_open_run(region->now, out)) {
         COST(out, "until then writes to the streams that the run fenced are failing");
@@ -239,7 +239,7 @@ void step_text_unserved(const struct step_region *region, struct step_view *out)
 }
 
 /* Append the number of unreplicated and split-brain messages. Unknown is never shown as 0. */
-static void text_unrecovered(struct step_view *out, const struct moved_view *moved)
+static void text_unrecovered(struct next_view *out, const struct moved_view *moved)
 {
     bool is_known = moved->tail >= 0 && moved->strays >= 0;
     int64_t known =
@@ -252,7 +252,7 @@ static void text_unrecovered(struct step_view *out, const struct moved_view *mov
     SAY(out, is_known ? "" : " or more", known == 1 && is_known ? " message" : " messages");
 }
 
-void step_text_parted(const struct step_region *region, struct step_view *out)
+void next_text_parted(const struct next_region *region, struct next_view *out)
 {
     if (advise_open_run(region->now, out)) {
         COST(out, "until then the move is incomplete");

@@ -20,14 +20,14 @@ static void add_streams(char out[ADVICE_BYTES], struct stream_count streams)
     }
 }
 
-static struct stream_count to_reclaim(const struct step_region *region)
+static struct stream_count to_reclaim(const struct next_region *region)
 {
     return (struct stream_count){.count = region->renamed.count + region->buckets.count,
                                  .first = region->renamed.count > 0 ? region->renamed.first
                                                                     : region->buckets.first};
 }
 
-void step_text_reclaim(const struct step_region *region, struct step_view *out)
+void next_text_reclaim(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     SAY(out, "reclaim ");
@@ -45,7 +45,7 @@ void step_text_reclaim(const struct step_region *region, struct step_view *out)
     COST(out, "`farshore plan return` shows how to start ", region->name, ADVICE_STOP_FROZEN);
 }
 
-void step_text_queue_reclaim(const struct step_region *region, struct step_view *out)
+void next_text_queue_reclaim(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "reclaim ");
     add_streams(out->text, to_reclaim(region));
@@ -54,7 +54,7 @@ void step_text_queue_reclaim(const struct step_region *region, struct step_view 
               "fail back after reclaim");
 }
 
-void step_text_queue_stays(const struct step_region *region, struct step_view *out)
+void next_text_queue_stays(const struct next_region *region, struct next_view *out)
 {
     add_streams(out->text, region->queues);
     SAY(out, " cannot fail back: a work queue or interest stream deletes consumed messages");
@@ -62,7 +62,7 @@ void step_text_queue_stays(const struct step_region *region, struct step_view *o
          ", delete the fenced stream, and create a mirror of the promoted one");
 }
 
-void step_text_stale(const struct step_region *region, struct step_view *out)
+void next_text_stale(const struct next_region *region, struct next_view *out)
 {
     const char *server = region->moved.stale_server != NULL ? region->moved.stale_server : "?";
     out->is_returning = true;
@@ -74,7 +74,7 @@ void step_text_stale(const struct step_region *region, struct step_view *out)
          " if this lasts over a minute");
 }
 
-void step_text_held(const struct step_region *region, struct step_view *out)
+void next_text_held(const struct next_region *region, struct next_view *out)
 {
     const struct model *model = region->now->model;
     struct tail_record record;
@@ -101,7 +101,7 @@ void step_text_held(const struct step_region *region, struct step_view *out)
                   : "those messages are in its tail mirrors: delete nothing there by hand");
 }
 
-void step_text_failback(const struct step_region *region, struct step_view *out)
+void next_text_failback(const struct next_region *region, struct next_view *out)
 {
     struct rejoin_view rejoin;
     char time[REJOIN_TEXT_BYTES];
@@ -127,14 +127,14 @@ void step_text_failback(const struct step_region *region, struct step_view *out)
     }
 }
 
-static void add_alarm(const struct situation *now, enum alarm_kind kind, struct step_view *out)
+static void add_alarm(const struct situation *now, enum alarm_kind kind, struct next_view *out)
 {
     char text[ALARM_TEXT_BYTES];
     alarm_print(text, &now->alarms.first[kind], now->alarms.counts[kind] - 1);
     SAY(out, text);
 }
 
-void step_text_waiting(const struct step_region *region, struct step_view *out)
+void next_text_waiting(const struct next_region *region, struct next_view *out)
 {
     SAY(out, !strategy_has_verb(region->now->strategy, VERB_RECLAIM)
                  ? "move the clients, or fail back: "
@@ -146,7 +146,7 @@ void step_text_waiting(const struct step_region *region, struct step_view *out)
          "until then these clients get no new messages, unless they bind to the promoted stream");
 }
 
-void step_text_harm(const struct step_region *region, struct step_view *out)
+void next_text_harm(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     char text[ALARM_TEXT_BYTES];
@@ -158,7 +158,7 @@ void step_text_harm(const struct step_region *region, struct step_view *out)
     COST(out, text);
 }
 
-void step_text_unplanned(const struct step_region *region, struct step_view *out)
+void next_text_unplanned(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "check placement: ");
     add_alarm(region->now, ALARM_MOVED, out);
@@ -166,14 +166,14 @@ void step_text_unplanned(const struct step_region *region, struct step_view *out
               "a move back");
 }
 
-void step_text_unprotected(const struct step_region *region, struct step_view *out)
+void next_text_unprotected(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "move a copy out of ", region->now->alarms.first[ALARM_UNPROTECTED].region, ": ");
     add_alarm(region->now, ALARM_UNPROTECTED, out);
     COST(out, "until then a failure of that region cannot be failed over");
 }
 
-void step_text_retired(const struct step_region *region, struct step_view *out)
+void next_text_retired(const struct next_region *region, struct next_view *out)
 {
     out->plan = "demote";
     out->is_for_later = true;

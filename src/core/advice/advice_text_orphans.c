@@ -12,7 +12,7 @@ static const char *word_or(const char *word, const char *placeholder)
     return shell_word_is_plain(word) ? word : placeholder;
 }
 
-void step_text_wrong_reads(const struct step_region *region, struct step_view *out)
+void next_text_wrong_reads(const struct next_region *region, struct next_view *out)
 {
     const struct alarms_view *alarms = &region->now->alarms;
     const struct alarm_view *alarm = &alarms->first[ALARM_WRONG_READS];
@@ -20,7 +20,7 @@ void step_text_wrong_reads(const struct step_region *region, struct step_view *o
     const char *mirror = is_short ? word_or(alarm->mirror, "MIRROR") : "MIRROR";
     /* The mirror may be the only copy of a stream that was deleted by mistake, so the restore comes first. */
     if (!alarm->is_auto && text_equal(region->now->orphaned, alarm->stream)) {
-        step_text_orphaned(region, out);
+        next_text_orphaned(region, out);
         SAY(out, ", and it still answers direct gets");
         if (strlen(out->cost) + strlen(mirror) + sizeof(" (`nats stream rm `)") <= ADVICE_BYTES) {
             COST(out, " (`nats stream rm ", mirror, "`)");
@@ -28,7 +28,7 @@ void step_text_wrong_reads(const struct step_region *region, struct step_view *o
         return;
     }
     SAY(out, "end the wrong reads of ");
-    step_say_names(out, alarm->stream, alarms->counts[ALARM_WRONG_READS]);
+    next_say_names(out, alarm->stream, alarms->counts[ALARM_WRONG_READS]);
     SAY(out, ": the mirror of the deleted stream still answers direct gets");
     if (alarm->is_auto) {
         COST(out, "run `farshore orphans --yes`, which keeps its messages; the observer does that "
@@ -39,13 +39,13 @@ void step_text_wrong_reads(const struct step_region *region, struct step_view *o
          "; delete any tail mirror too");
 }
 
-void step_text_jobs_taken(const struct step_region *region, struct step_view *out)
+void next_text_jobs_taken(const struct next_region *region, struct next_view *out)
 {
     const struct alarms_view *alarms = &region->now->alarms;
     const struct alarm_view *alarm = &alarms->first[ALARM_JOBS_TAKEN];
     char number[NUMBER_TEXT_BYTES];
     SAY(out, alarm->subject != NULL ? "create a consumer on " : "requeue the jobs of ");
-    step_say_names(out, alarm->stream, alarms->counts[ALARM_JOBS_TAKEN]);
+    next_say_names(out, alarm->stream, alarms->counts[ALARM_JOBS_TAKEN]);
     if (alarm->subject != NULL) {
         SAY(out, ": its mirror takes the jobs on ", alarm->subject);
     } else {

@@ -5,7 +5,7 @@
  */
 #include "advice_text.h"
 
-static void text_peers(const struct situation *now, struct step_view *out)
+static void text_peers(const struct situation *now, struct next_view *out)
 {
     line_count(out->text, sizeof(out->text), now->alive);
     SAY(out, " of ");
@@ -15,7 +15,7 @@ static void text_peers(const struct situation *now, struct step_view *out)
     SAY(out, " needed");
 }
 
-void step_text_rescue(const struct step_region *region, struct step_view *out)
+void next_text_rescue(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "rescue the JetStream quorum, then fail over from ", region->name, ": ");
     text_peers(region->now, out);
@@ -23,7 +23,7 @@ void step_text_rescue(const struct step_region *region, struct step_view *out)
               "during a partition");
 }
 
-void step_text_no_quorum(const struct step_region *region, struct step_view *out)
+void next_text_no_quorum(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     if (now->is_account_only) {
@@ -38,14 +38,14 @@ void step_text_no_quorum(const struct step_region *region, struct step_view *out
                   : "until then no stream can be created, changed or failed over");
 }
 
-void step_text_no_leader(const struct step_region *region, struct step_view *out)
+void next_text_no_leader(const struct next_region *region, struct next_view *out)
 {
     (void)region;
     SAY(out, "wait for a JetStream meta leader: the quorum is still unknown");
 }
 
 /* Each new server also makes the meta group larger, so it must outnumber one more dead member. */
-static void text_more_servers(const struct step_region *standby, struct step_view *out)
+static void text_more_servers(const struct next_region *standby, struct next_view *out)
 {
     const struct situation *now = standby->now;
     int64_t missing = now->size - 2 * now->alive + 1;
@@ -60,7 +60,7 @@ static void text_more_servers(const struct step_region *standby, struct step_vie
     }
 }
 
-void step_text_rescue_ending(const struct step_region *region, struct step_view *out)
+void next_text_rescue_ending(const struct next_region *region, struct next_view *out)
 {
     char end[RESCUE_TIME_BYTES];
     out->setup = "--extra-server";
@@ -72,7 +72,7 @@ void step_text_rescue_ending(const struct step_region *region, struct step_view 
               "until `farshore plan rescue` gives another 5 minutes");
 }
 
-void step_text_rescue_again(const struct step_region *region, struct step_view *out)
+void next_text_rescue_again(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "rescue the JetStream quorum, then ");
     text_more_servers(region->successor, out);
@@ -82,7 +82,7 @@ void step_text_rescue_again(const struct step_region *region, struct step_view *
               "with `farshore setup --extra-server`; never rescue during a partition");
 }
 
-void step_text_empty_logs(const struct step_region *region, struct step_view *out)
+void next_text_empty_logs(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "rescue the JetStream quorum, or start the other servers of ", region->name,
         ": those that are back have an empty meta log");

@@ -10,13 +10,13 @@
 #include "farshore/base/text.h"
 #include "ways.h"
 
-void step_apply_preview(const struct model *model, struct step_view *step)
+void next_apply_preview(const struct model *model, struct next_view *step)
 {
     const struct preview_row *found = model->preview_count > 0 ? model->previews : NULL;
     const char *verb = step->verb != NULL ? step->verb : step->plan;
     char command[ADVICE_BYTES];
     unsigned other = 0;
-    step_command(step, command);
+    next_command(step, command);
     /* A preview's plan has all streams, so its obstacle may be one that this step skips. */
     if (found == NULL || verb == NULL || found->obstacle == NULL || step->skips_others ||
         !text_equal(found->command, command)) {
@@ -36,13 +36,13 @@ void step_apply_preview(const struct model *model, struct step_view *step)
             return;
         }
         step->plan = name_of(&names_plan_verb, other);
-        step_command(step, command);
+        next_command(step, command);
         SAY(step, "run `farshore ", command, "`, because ", verb, " cannot run");
         COST(step, found->obstacle);
         return;
     }
-    bool is_passing = step->kind == STEP_NUDGE; /* a mirror reconnects by itself */
-    *step = (struct step_view){.kind = is_passing ? STEP_WAIT : STEP_WATCH,
+    bool is_passing = step->kind == NEXT_NUDGE; /* a mirror reconnects by itself */
+    *step = (struct next_view){.kind = is_passing ? NEXT_WAIT : NEXT_WATCH,
                                .severity = step->severity,
                                .region = step->region,
                                .left_ns = -1};
@@ -50,7 +50,7 @@ void step_apply_preview(const struct model *model, struct step_view *step)
     COST(step, found->remedy != NULL ? found->remedy : "");
 }
 
-void step_text_obstacle(const struct step_region *region, struct step_view *out)
+void next_text_obstacle(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     SAY(out, "clear what stopped the resumed run again, at ", now->obstacle.step,
@@ -60,7 +60,7 @@ void step_text_obstacle(const struct step_region *region, struct step_view *out)
 }
 
 /* Never advise stopping a region unless a failover would bring back a stream that refuses writes. */
-static bool can_fail_over(const struct step_region *region)
+static bool can_fail_over(const struct next_region *region)
 {
     const struct model *model = region->now->model;
     bool would_help = model == NULL || ways_have_mirror_of_refusing(model);
@@ -68,13 +68,13 @@ static bool can_fail_over(const struct step_region *region)
 }
 
 /* Guards refuse to fail over a region that responds. */
-static void cost_failing_over(const struct step_region *region, struct step_view *out)
+static void cost_failing_over(const struct next_region *region, struct next_view *out)
 {
     COST(out, "to fail over instead, stop all servers of ", region->name,
          ", then run `farshore plan failover`");
 }
 
-void step_text_disabled(const struct step_region *region, struct step_view *out)
+void next_text_disabled(const struct next_region *region, struct next_view *out)
 {
     const struct model *model = region->now->model;
     uint32_t server = model != NULL ? model_find_server(model, region->disabled_name) : ROW_NONE;
@@ -85,7 +85,7 @@ void step_text_disabled(const struct step_region *region, struct step_view *out)
         return;
     }
     SAY(out, "free disk space on ");
-    step_say_names(out, region->disabled_name, region->disabled);
+    next_say_names(out, region->disabled_name, region->disabled);
     SAY(out, ", then restart NATS there: JetStream is disabled");
     if (region->is_target) {
         COST(out, "until then the mirrors there copy nothing, and no failover is possible");
@@ -98,7 +98,7 @@ void step_text_disabled(const struct step_region *region, struct step_view *out)
     }
 }
 
-void step_text_no_writes(const struct step_region *region, struct step_view *out)
+void next_text_no_writes(const struct next_region *region, struct next_view *out)
 {
     const struct alarms_view *alarms = &region->now->alarms;
     const struct alarm_view *alarm = &alarms->first[ALARM_NO_WRITES];
@@ -111,44 +111,44 @@ void step_text_no_writes(const struct step_region *region, struct step_view *out
             region->name, ": ");
     }
     SAY(out, "writes to ");
-    step_say_names(out, alarm->stream, alarms->counts[ALARM_NO_WRITES]);
+    next_say_names(out, alarm->stream, alarms->counts[ALARM_NO_WRITES]);
     SAY(out, " are failing");
-    if (!step_offer_evacuation(region->now, out) && can_fail_over(region)) {
+    if (!next_offer_evacuation(region->now, out) && can_fail_over(region)) {
         cost_failing_over(region, out);
     }
 }
 
-void step_text_congested(const struct step_region *region, struct step_view *out)
+void next_text_congested(const struct next_region *region, struct next_view *out)
 {
     SAY(out, "find what floods the link from ", region->name, " to ", region->now->congested.to,
         ", such as a new mirror or a moving stream");
     COST(out, "until then requests across it time out, and mirrors lag");
 }
 
-void step_text_cancel(const struct step_region *region, struct step_view *out)
+void next_text_cancel(const struct next_region *region, struct next_view *out)
 {
     out->verb = "failover";
     out->has_from = true;
     SAY(out, "cancel the move of ");
-    step_say_names(out, region->misplaced_moves.first, region->misplaced_moves.count);
+    next_say_names(out, region->misplaced_moves.first, region->misplaced_moves.count);
     SAY(out, " to ", region->name, " with a failover: that region is DOWN");
     COST(out,
          "until then its writes may fail; first stop any application that sets that `placement`");
 }
 
 /* No failover helps: the stream has no mirror here, or the region is not DOWN yet. */
-void step_text_misplaced(const struct step_region *region, struct step_view *out)
+void next_text_misplaced(const struct next_region *region, struct next_view *out)
 {
     const struct alarms_view *alarms = &region->now->alarms;
     const struct alarm_view *alarm = &alarms->first[ALARM_MISPLACED];
     SAY(out, "start the servers of ", alarm->from, ": ");
-    step_say_names(out, alarm->stream, alarms->counts[ALARM_MISPLACED]);
+    next_say_names(out, alarm->stream, alarms->counts[ALARM_MISPLACED]);
     SAY(out, " was moving, and has no leader without them");
     COST(out, "without a mirror, only `farshore plan failover --create-empty STREAM` restores "
               "its writes sooner, and loses its messages");
 }
 
-void step_text_paused(const struct step_region *region, struct step_view *out)
+void next_text_paused(const struct next_region *region, struct next_view *out)
 {
     out->plan = region->may_resume ? "unfreeze" : NULL;
     out->has_to = true;

@@ -49,7 +49,7 @@ int64_t chart_measure_risk(const struct model *model)
     struct total_loss_view loss;
 
     if (incident != NULL && incident->ended.mono_ns == NEVER) {
-        struct step_view step;
+        struct next_view step;
         struct alarms_view alarms;
         struct outage_view outage;
         view_situation(model, &step, &alarms, &outage);

@@ -39,7 +39,7 @@
 struct stage_ctx {
     const struct model *model;
     const struct situation *now;
-    const struct step_region *region;
+    const struct next_region *region;
     struct incident_row *row;
     int64_t seen_at_ns; /* the time for a change that is seen now; 0 if it may be old */
 };
@@ -153,7 +153,7 @@ static void follow_harms(const struct stage_ctx *ctx)
 {
     const struct model *model = ctx->model;
     struct incident_row *row = ctx->row;
-    if (row->began_at_ns == 0 && step_region_is_up(ctx->region) &&
+    if (row->began_at_ns == 0 && next_region_is_up(ctx->region) &&
         is_failing_over(model, row->region)) {
         int64_t at_ns = harms_before_death(model, row->region, model->at_ns);
         row->is_from_harm = at_ns < model->at_ns;
@@ -164,7 +164,7 @@ static void follow_harms(const struct stage_ctx *ctx)
 
 static void follow_failover(const struct stage_ctx *ctx)
 {
-    const struct step_region *region = ctx->region;
+    const struct next_region *region = ctx->region;
     struct incident_row *row = ctx->row;
     struct run_view run;
     bool has_run = find_run(ctx, RUN_FAILS_OVER, &run) && text_equal(run.from, region->name);
@@ -180,7 +180,7 @@ static void follow_failover(const struct stage_ctx *ctx)
         row->failover_left_out = left_out;
     }
     if (is_done(row, STAGE_FAILED_OVER) ||
-        (step_region_is_up(region) && region->successor == NULL)) {
+        (next_region_is_up(region) && region->successor == NULL)) {
         return;
     }
     if (has_run && (has_stopped(&run) || run.state == ACT_RUNNING)) {
@@ -229,13 +229,13 @@ static void follow_applications(const struct stage_ctx *ctx)
  */
 static void follow_return(const struct stage_ctx *ctx)
 {
-    const struct step_region *region = ctx->region;
+    const struct next_region *region = ctx->region;
     bool is_safe = region->moved.state == MOVED_NOTHING || region->moved.state == MOVED_FENCED;
     bool awaits_servers = region->servers_up < region->servers && !ctx->now->is_reconciled &&
                           (ctx->row->has_moved || is_failing_over(ctx->model, region->name));
     bool is_leaderless = find_leaderless(ctx->model, region->name) != NULL;
 
-    if (step_region_is_up(region) && is_safe && !awaits_servers && !is_leaderless) {
+    if (next_region_is_up(region) && is_safe && !awaits_servers && !is_leaderless) {
         set_stage(ctx->row, STAGE_BACK, STAGE_DONE, ctx->seen_at_ns);
     } else if (region->verdict == VERDICT_DOWN || region->moved.state == MOVED_AWAY ||
                is_leaderless) {
@@ -246,7 +246,7 @@ static void follow_return(const struct stage_ctx *ctx)
 /* The origins are deleted, and the returned region has neither their folders nor tail mirrors. */
 static bool has_nothing_to_reconcile(const struct stage_ctx *ctx)
 {
-    const struct step_region *region = ctx->region;
+    const struct next_region *region = ctx->region;
     return is_done(ctx->row, STAGE_BACK) && region->displaced.count > 0 &&
            region->moved.streams == 0 &&
            region->held.count + region->set_aside.count + region->unread.count == 0;
@@ -359,7 +359,7 @@ static void follow(struct model *model, const struct situation *now, uint32_t re
         if (is_done(row, STAGE_PROTECTED) || row->stages[STAGE_PROTECTED].state == STAGE_PARTIAL) {
             end_incident(&ctx, STAGE_PROTECTED, STAGE_UNKNOWN);
         }
-    } else if (is_done(row, STAGE_BACK) && step_region_is_up(ctx.region) &&
+    } else if (is_done(row, STAGE_BACK) && next_region_is_up(ctx.region) &&
                ctx.region->clear_left_ns < 0 && now->acting[0] == '\0') {
         end_incident(&ctx, STAGE_BACK, STAGE_NOT_NEEDED);
     }
@@ -466,13 +466,13 @@ static void sweep(struct model *model)
         return;
     }
     for (uint32_t i = 0; i < now.region_count; i++) {
-        const struct step_region *region = &now.regions[i];
+        const struct next_region *region = &now.regions[i];
         /* A restore looks like a failover until its run is reported. */
         bool is_early = has_settled(model) && model->regions[i].verdict == VERDICT_OK &&
                         wide_minus(model->at_ns, region->successor_at_ns) < RUN_REPORT_NS;
         bool has_left = region->successor != NULL && !is_early;
         if (may_begin(model, i, open) && (has_left || (is_dead(model, &model->regions[i]) &&
-                                                       step_region_is_concerned(region)))) {
+                                                       next_region_is_concerned(region)))) {
             begin_incident(model, &model->regions[i]);
             open = open_region(model);
         }

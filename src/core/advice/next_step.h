@@ -1,7 +1,7 @@
 /*
  * next_step.h - the facts from which the next step is recommended.
  *
- * view_step() calls situation_read() and next_step(). Tests build their own situations.
+ * view_next() calls situation_read() and next_step(). Tests build their own situations.
  */
 #ifndef FARSHORE_CORE_NEXT_STEP_H
 #define FARSHORE_CORE_NEXT_STEP_H
@@ -33,7 +33,7 @@ struct stream_count {
 /* One region, with what a failover away from it would need. Texts are borrowed. */
 struct situation;
 
-struct step_region {
+struct next_region {
     const struct situation *now; /* that it is part of; next_step() sets it */
     const char *name;
     enum region_role role;
@@ -71,7 +71,7 @@ struct step_region {
     uint32_t disabled;                   /* servers that have shut JetStream off */
     uint32_t serves;                     /* streams promoted here that have no copy elsewhere */
     const char *served;                  /* one of them, by its old name */
-    const struct step_region *successor; /* the region that took over its streams; NULL none */
+    const struct next_region *successor; /* the region that took over its streams; NULL none */
     int64_t successor_at_ns;             /* UTC: when the last one moved; 0 unknown */
     struct moved_view moved;             /* its state after a failover */
     const char *keeper, *kept; /* a server that keeps old subjects, and the stream; NULL none */
@@ -87,7 +87,7 @@ struct step_region {
     struct stream_count
         broken; /* mirrors of its streams without a quorum; the rest is about the first */
     const char *broken_server;
-    struct step_stream_name broken_origin;
+    struct next_stream_name broken_origin;
     bool is_broken_empty; /* it holds no message */
     bool is_broken_origin_up;
     bool is_only_broken;            /* no other mirror is left to promote */
@@ -100,7 +100,7 @@ struct step_region {
     struct stream_count remaining; /* that a failover can still move */
     const char *remaining_account; /* of the first of them */
     uint32_t unmirrored;           /* that are down, and that a failover can create empty */
-    struct step_stream_name unmirrored_names[STEP_EMPTIES]; /* the first of them */
+    struct next_stream_name unmirrored_names[NEXT_EMPTIES]; /* the first of them */
     struct stream_count renamed;   /* promoted under another name, which reclaim can change */
     struct stream_count buckets;   /* not promoted at all; reclaim brings them back */
     struct stream_count queues;    /* promoted, and cannot fail back: work queue or interest */
@@ -112,8 +112,8 @@ struct step_region {
     const char *unread_config;     /* of the mirror with the first one's record; NULL unknown */
     const char *misplaced; /* a displaced one whose placement names this region again; NULL none */
     /* Across domains, one of each: failed over and not fenced; promoted by accident and fenced. */
-    struct step_stream_name open_loser, fenced_accident;
-    struct step_stream_name
+    struct next_stream_name open_loser, fenced_accident;
+    struct next_stream_name
         in_snapshot; /* a fenced origin whose mirror a stopped run has deleted */
 };
 
@@ -134,14 +134,14 @@ struct situation {
     const char *leader_region; /* NULL: no leader is known */
     enum tri survives_primary; /* the quorum, without the primary */
     const char *orphaned;      /* a deleted origin whose mirror remains; NULL none */
-    const struct step_region *orphaned_region; /* where that origin was */
+    const struct next_region *orphaned_region; /* where that origin was */
     bool is_orphan_marked;                     /* farshore has created that mirror */
     const char *sick, *sickness;        /* a mirror that needs a person, and why; NULL none */
     enum tri has_lock;                  /* whether the lock's bucket is in a region that responds */
     const char *dns_empty;              /* a name that its zone does not have; NULL none */
     const char *dns_foreign;            /* a name that points to no configured region; NULL none */
     const char *dns_foreign_values;     /* its values, joined by blanks */
-    const struct step_region *dns_home; /* where DNS should point; NULL unknown, or no records */
+    const struct next_region *dns_home; /* where DNS should point; NULL unknown, or no records */
     /* A stream of dns_home that accepts no writes, so that G29 refuses a flip; NULL none. */
     const char *flip_blocker;
     /* A name that health checks took away from dns_home, so that no flip helps; NULL none. */
@@ -167,7 +167,7 @@ struct situation {
     const char *unopened;      /* a restored stream that accepts no writes yet */
     const char *open_failover; /* the stopped run that should have opened it; NULL none */
     struct {
-        const struct step_region *region; /* the target; NULL: it cannot be finished now */
+        const struct next_region *region; /* the target; NULL: it cannot be finished now */
         const char *run;                  /* to resume; NULL: `verb` plans the rest */
         const char *verb;
     } unfinished;          /* the move of the first ALARM_UNFINISHED */
@@ -189,21 +189,21 @@ struct situation {
     struct ways_view ways;
     const char *concern; /* next_step() sets it: the advice's reason, to follow "but"; NULL none */
     uint32_t region_count;
-    struct step_region regions[SITUATION_REGIONS];
+    struct next_region regions[SITUATION_REGIONS];
 };
 
 /* True if the region would be the source or the target of a failover. */
-bool step_region_is_concerned(const struct step_region *region);
+bool next_region_is_concerned(const struct next_region *region);
 
 void situation_read(const struct model *model, struct situation *out);
 /* The same for a screen: without the warnings that deserve no attention yet. */
 void situation_read_news(const struct model *model, struct situation *out);
-void next_step(struct situation *now, struct step_view *out);
+void next_step(struct situation *now, struct next_view *out);
 
 /* If the model's preview has stopped the step's command, name the obstacle or another verb instead. */
-void step_apply_preview(const struct model *model, struct step_view *step);
+void next_apply_preview(const struct model *model, struct next_view *step);
 
-static inline bool step_region_is_up(const struct step_region *region)
+static inline bool next_region_is_up(const struct next_region *region)
 {
     return region != NULL && (region->verdict == VERDICT_OK || region->verdict == VERDICT_DEGRADED);
 }

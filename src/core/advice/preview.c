@@ -144,7 +144,7 @@ static const char *find_rescue(const struct model *model, const struct plan_requ
 }
 
 /* The plans of DNS, Kubernetes and unfinished moves come from what only an operator can read. */
-static bool find_verb(const struct model *model, const struct step_view *step, unsigned *verb)
+static bool find_verb(const struct model *model, const struct next_view *step, unsigned *verb)
 {
     const char *name = step->verb != NULL ? step->verb : step->plan;
     return name != NULL && step->run == NULL && !step->is_for_later &&
@@ -158,13 +158,13 @@ bool preview_is_affordable(const struct model *model)
     return model->shown_count <= MIRRORS_MOST;
 }
 
-bool preview_has_plan(const struct model *model, const struct step_view *step)
+bool preview_has_plan(const struct model *model, const struct next_view *step)
 {
     unsigned verb = 0;
     return preview_is_affordable(model) && find_verb(model, step, &verb);
 }
 
-void preview_make(const struct model *model, const struct step_view *step,
+void preview_make(const struct model *model, const struct next_view *step,
                   struct accept_list accept, const struct fs_alloc *alloc, struct preview *out)
 {
     char ref[2 * STREAM_NAME_BYTES] = "";
@@ -179,7 +179,7 @@ void preview_make(const struct model *model, const struct step_view *step,
                  step->account != NULL ? "/" : "", step->stream);
     }
     line_add(ref, sizeof(ref), step->server != NULL ? step->server : "");
-    const struct plan_request request = {.from = step_names_from(step) ? step->region : NULL,
+    const struct plan_request request = {.from = next_names_from(step) ? step->region : NULL,
                                          .to = step->has_to ? step->region : NULL,
                                          .streams = refs,
                                          .stream_count =
@@ -192,8 +192,8 @@ void preview_make(const struct model *model, const struct step_view *step,
                                          .is_without_kubernetes = true};
     struct plan *plan = make_plan(model, request, verb, alloc);
     if (evaluate(model, plan, out) == PLAN_STOPS) {
-        step_command(step, out->command);
-        out->instead = step->kind == STEP_RESCUE ? find_rescue(model, &request, alloc)
+        next_command(step, out->command);
+        out->instead = step->kind == NEXT_RESCUE ? find_rescue(model, &request, alloc)
                                                  : find_other_verb(model, &request, plan);
     }
     plan_destroy(plan);

@@ -216,12 +216,12 @@ static bool is_leaderless(const struct model *model, const struct stream_row *ro
 
 /* A mirror without messages comes first, because its stream can have its writes back at no cost. */
 static void count_broken(const struct stream_row *mirror, const struct stream_row *origin,
-                         const char *server, struct step_region *region)
+                         const char *server, struct next_region *region)
 {
     if (region->broken.count++ == 0 || (mirror->msgs == 0 && !region->is_broken_empty)) {
         region->broken.first = mirror->stream;
         region->broken_server = server;
-        region->broken_origin = (struct step_stream_name){origin->account, origin->stream};
+        region->broken_origin = (struct next_stream_name){origin->account, origin->stream};
         region->is_broken_empty = mirror->msgs == 0;
         region->is_broken_origin_up = is_led(origin);
     }
@@ -230,7 +230,7 @@ static void count_broken(const struct stream_row *mirror, const struct stream_ro
 /* A mirror that a nudge can help comes first. Only the origin's leader shows that the origin is back:
  * followers and the observer's saved state still list a stream that was just deleted. */
 static void count_asleep(const struct model *model, const struct mirror_row *mirror,
-                         struct step_region *region)
+                         struct next_region *region)
 {
     bool is_first = region->asleep++ == 0;
     if (!is_first && !region->is_nudge_futile) {
@@ -245,7 +245,7 @@ static void count_asleep(const struct model *model, const struct mirror_row *mir
 
 /* Keep the first deleted origin, and the first mirror that needs an operator. */
 static void note_problem(const struct model *model, const struct mirror_row *mirror,
-                         const struct step_region *region, struct situation *out)
+                         const struct next_region *region, struct situation *out)
 {
     const struct stream_row *stream = &model->streams[mirror->stream];
     const struct stream_row *origin = &model->streams[mirror->origin];
@@ -268,7 +268,7 @@ static void note_problem(const struct model *model, const struct mirror_row *mir
 }
 
 /* Count an origin that has not been failed over. */
-static void count_remaining(const struct model *model, uint32_t stream, struct step_region *region)
+static void count_remaining(const struct model *model, uint32_t stream, struct next_region *region)
 {
     const struct stream_row *origin = &model->streams[stream];
     if (region->remaining.count == 0) {
@@ -288,7 +288,7 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
                          struct situation *out)
 {
     const struct stream_row *stream = &model->streams[mirror->stream];
-    struct step_region *region = &out->regions[home];
+    struct next_region *region = &out->regions[home];
     uint32_t at = stream->region;
     const struct stream_row *origin = &model->streams[mirror->origin];
     if (stream_is_deleted(origin)) { /* no failover brings it back */
@@ -369,7 +369,7 @@ static void read_mirrors(const struct model *model, uint32_t standby, struct sit
         }
     }
     for (uint32_t i = 0; i < out->region_count; i++) {
-        struct step_region *region = &out->regions[i];
+        struct next_region *region = &out->regions[i];
         region->target_verdict = VERDICT_UNKNOWN;
         region->target_link = LINK_UNKNOWN;
         if (targets[i] < out->region_count) {
@@ -394,7 +394,7 @@ static bool can_reclaim(const struct stream_config *config, bool is_from_2_10, b
 }
 
 /* What can still be done about the promoted streams of one region. */
-static void read_renamed(const struct model *model, uint32_t region, struct step_region *out)
+static void read_renamed(const struct model *model, uint32_t region, struct next_region *out)
 {
     bool is_from_2_10 = versions_all_from(model, region, 2, 10, 0) == TRI_YES;
     bool is_from_2_12 = versions_all_from(model, region, 2, 12, 0) == TRI_YES;
@@ -450,14 +450,14 @@ static void read_displaced(const struct model *model, struct situation *out)
         if (row->stream == NULL || row->region >= out->region_count) {
             continue;
         }
-        struct step_region *here = &out->regions[row->region];
+        struct next_region *here = &out->regions[row->region];
         if (row->is_held_tail && row->gone_mono_ns == NEVER && awaits_reconcile(model, row)) {
             count_stream(&here->held, tail_mirror_origin(row->stream));
         }
         if (former >= out->region_count) {
             continue;
         }
-        struct step_region *home = &out->regions[former];
+        struct next_region *home = &out->regions[former];
         home->successor = here;
         home->successor_at_ns = wide_later(home->successor_at_ns, row->created_ns);
         count_stream(&home->displaced, row->stream);
@@ -547,15 +547,15 @@ static void read_successors(const struct model *model, struct situation *out)
         if (at >= out->region_count || from >= out->region_count || at == from) {
             continue;
         }
-        struct step_region *home = &out->regions[from];
-        const struct step_stream_name name = {row->account, row->stream};
+        struct next_region *home = &out->regions[from];
+        const struct next_stream_name name = {row->account, row->stream};
         if (row->pair.is_accident) {
             home->fenced_accident = row->pair.is_fenced ? name : home->fenced_accident;
             continue;
         }
         home->open_loser = row->pair.subjects_hash != 0 ? name : home->open_loser;
         out->unopened = model->streams[promoted].is_restored ? row->successor : out->unopened;
-        struct step_region *successor = &out->regions[at];
+        struct next_region *successor = &out->regions[at];
         home->successor = successor;
         home->successor_at_ns = wide_later(home->successor_at_ns, row->successor_at_ns);
         if (stream_copies(model, &model->streams[promoted]) < COPY_ELSEWHERE) {
@@ -578,7 +578,7 @@ static void read_servers(const struct model *model, struct situation *out)
         if (row->name == NULL || row->region >= out->region_count) {
             continue;
         }
-        struct step_region *region = &out->regions[row->region];
+        struct next_region *region = &out->regions[row->region];
         region->servers++;
         if (row->state != SERVER_UP) {
             continue;
@@ -667,7 +667,7 @@ static void read_dns(const struct model *model, struct situation *out)
             out->dns_left_ns = wide_later(out->dns_left_ns, record.old_gone_ns);
         }
         for (uint32_t r = 0; leads != NULL && r < out->region_count; r++) {
-            struct step_region *region = &out->regions[r];
+            struct next_region *region = &out->regions[r];
             if (r != home && !record.is_moving && text_equal(region->name, leads)) {
                 region->dns_ttl_s = region->dns_names > 0
                                         ? wide_later(region->dns_ttl_s, record.ttl_s)
@@ -682,7 +682,7 @@ static void read_dns(const struct model *model, struct situation *out)
 }
 
 static void read_region(const struct model *model, uint32_t index, struct role_pair roles,
-                        struct step_region *out)
+                        struct next_region *out)
 {
     const struct region_row *row = &model->regions[index];
     struct verdict_view verdict;
@@ -747,7 +747,7 @@ static enum tri has_lock(const struct model *model, const char **home)
     return reported > 0 ? TRI_NO : TRI_UNKNOWN;
 }
 
-static void read_fence_run(const struct run_view *run, struct step_region *region)
+static void read_fence_run(const struct run_view *run, struct next_region *region)
 {
     bool has_fenced = (run->traits & RUN_FENCES_FROM) != 0 && run->state != ACT_REFUSED &&
                       text_equal(run->from, region->name);
@@ -756,7 +756,7 @@ static void read_fence_run(const struct run_view *run, struct step_region *regio
     }
 }
 
-static const struct step_region *find_region(const struct situation *now, const char *name)
+static const struct next_region *find_region(const struct situation *now, const char *name)
 {
     for (uint32_t i = 0; i < now->region_count; i++) {
         if (text_equal(now->regions[i].name, name)) {
@@ -770,10 +770,10 @@ static const struct step_region *find_region(const struct situation *now, const 
 static void read_unfinished(struct situation *out)
 {
     const struct alarm_view *alarm = &out->alarms.first[ALARM_UNFINISHED];
-    const struct step_region *from = find_region(out, alarm->from);
-    const struct step_region *to = find_region(out, alarm->region);
+    const struct next_region *from = find_region(out, alarm->from);
+    const struct next_region *to = find_region(out, alarm->region);
     unsigned verb = 0;
-    if (from == NULL || !step_region_is_up(to) ||
+    if (from == NULL || !next_region_is_up(to) ||
         !name_value(&names_plan_verb, alarm->verb, &verb)) {
         return;
     }
@@ -781,10 +781,10 @@ static void read_unfinished(struct situation *out)
                      from->verdict == VERDICT_UNKNOWN;
     verb = verb == VERB_EVACUATE && is_silent ? VERB_FAILOVER : verb;
     if (verb != VERB_FAILOVER && verb != VERB_RECLAIM) {
-        out->unfinished.region = step_region_is_up(from) ? to : NULL;
+        out->unfinished.region = next_region_is_up(from) ? to : NULL;
         out->unfinished.run = out->obstacle.text == NULL ? out->open_run : NULL;
         out->unfinished.verb = name_of(&names_plan_verb, verb);
-    } else if (is_silent || (step_region_is_up(from) && from->moved.state != MOVED_UNSERVED)) {
+    } else if (is_silent || (next_region_is_up(from) && from->moved.state != MOVED_UNSERVED)) {
         out->unfinished.region = to;
         out->unfinished.run = is_silent && out->obstacle.text == NULL ? out->open_failover : NULL;
         out->unfinished.verb = is_silent ? name_of(&names_plan_verb, verb) : "reclaim";
@@ -816,7 +816,7 @@ static void read_snapshots(const struct model *model, struct situation *out)
             0};
         if (life_state_of(&evidence) == LIFE_IN_SNAPSHOT &&
             life_next(out->strategy, VERB_UNFENCE, LIFE_IN_SNAPSHOT) != NULL) {
-            out->regions[from].in_snapshot = (struct step_stream_name){row->account, row->stream};
+            out->regions[from].in_snapshot = (struct next_stream_name){row->account, row->stream};
         }
     }
 }
@@ -853,7 +853,7 @@ static void read_run(const struct model *model, const struct run_view *run, stru
 {
     bool has_fenced = (run->traits & RUN_ONLY_FENCES) != 0 && run->state == ACT_DONE;
     for (uint32_t i = 0; i < out->region_count; i++) {
-        struct step_region *region = &out->regions[i];
+        struct next_region *region = &out->regions[i];
         bool is_in_outage = run->for_ns < model_age(model, model->regions[i].last_mono_ns);
         if (has_fenced && is_in_outage && text_equal(run->from, region->name)) {
             region->is_fenced = true;
@@ -869,12 +869,12 @@ static void read_run(const struct model *model, const struct run_view *run, stru
 static void read_stopped_run(const struct model *model, enum run_place place,
                              const struct run_view *run, struct situation *out)
 {
-    const struct step_region *from = find_region(out, run->from), *to = find_region(out, run->to);
+    const struct next_region *from = find_region(out, run->from), *to = find_region(out, run->to);
     bool is_live_move = (run->traits & RUN_MOVES_LIVE) != 0;
-    bool is_back_with_streams = step_region_is_up(from) && from->successor == NULL;
+    bool is_back_with_streams = next_region_is_up(from) && from->successor == NULL;
     /* A move needs both regions. While either is lost, a failover is the way on. */
     bool can_move =
-        (from == NULL || step_region_is_up(from)) && (to == NULL || step_region_is_up(to));
+        (from == NULL || next_region_is_up(from)) && (to == NULL || next_region_is_up(to));
     out->open_run = is_live_move && can_move ? run->run : NULL;
     out->stopped = *run;
     if (run->except == NULL) {
@@ -915,7 +915,7 @@ static void read_runs(const struct model *model, struct situation *out)
 }
 
 /* This parses every config, so it waits for an outage. */
-static void read_misplaced(const struct model *model, uint32_t region, struct step_region *out)
+static void read_misplaced(const struct model *model, uint32_t region, struct next_region *out)
 {
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
@@ -926,7 +926,7 @@ static void read_misplaced(const struct model *model, uint32_t region, struct st
     }
 }
 
-static void read_unmirrored(const struct model *model, uint32_t region, struct step_region *out)
+static void read_unmirrored(const struct model *model, uint32_t region, struct next_region *out)
 {
     bool has_accounts = out->successor != NULL && view_has_several_accounts(model);
     for (uint32_t i = 0; out->successor != NULL && i < model->stream_count; i++) {
@@ -935,15 +935,15 @@ static void read_unmirrored(const struct model *model, uint32_t region, struct s
             !service_can_create_empty(model, i, out->successor->name)) {
             continue;
         }
-        if (out->unmirrored < STEP_EMPTIES) {
+        if (out->unmirrored < NEXT_EMPTIES) {
             out->unmirrored_names[out->unmirrored] =
-                (struct step_stream_name){has_accounts ? row->account : NULL, row->stream};
+                (struct next_stream_name){has_accounts ? row->account : NULL, row->stream};
         }
         out->unmirrored++;
     }
 }
 
-static void read_paused(const struct model *model, uint32_t region, struct step_region *out)
+static void read_paused(const struct model *model, uint32_t region, struct next_region *out)
 {
     const struct evt_kube_managed *nack = view_kube_nack(model, region);
     const struct evt_kube_app *app = NULL;
@@ -1092,15 +1092,15 @@ void situation_read_news(const struct model *model, struct situation *out)
     out->silent_peers = model->meta.attention.is_quiet ? 0 : out->silent_peers;
 }
 
-void preview_choose(const struct model *model, struct step_view *out)
+void preview_choose(const struct model *model, struct next_view *out)
 {
     struct situation now;
     situation_read(model, &now);
     topology_next_step(model, &now, out);
 }
 
-void view_step(const struct model *model, struct step_view *out)
+void view_next(const struct model *model, struct next_view *out)
 {
     preview_choose(model, out);
-    step_apply_preview(model, out);
+    next_apply_preview(model, out);
 }

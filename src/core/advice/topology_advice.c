@@ -15,14 +15,14 @@
 #include "farshore/core/views/view_stretch.h"
 #include "farshore/core/views/view_topology.h"
 
-static void begin_step(struct step_view *out, enum severity severity, const char *region)
+static void begin_step(struct next_view *out, enum severity severity, const char *region)
 {
-    *out = (struct step_view){
-        .kind = STEP_WATCH, .severity = severity, .region = region, .left_ns = -1};
+    *out = (struct next_view){
+        .kind = NEXT_WATCH, .severity = severity, .region = region, .left_ns = -1};
 }
 
 static void add_stretch_status(const struct model *model, const struct situation *now,
-                               struct step_view *out)
+                               struct next_view *out)
 {
     struct stretch_view stretch;
     view_stretch(model, &stretch);
@@ -36,7 +36,7 @@ static void add_stretch_status(const struct model *model, const struct situation
 }
 
 static void advise_down(const struct model *model, const struct situation *now, const char *region,
-                        struct step_view *out)
+                        struct next_view *out)
 {
     begin_step(out, SEV_CRIT, region);
     SAY(out, "restore ", region, ": ");
@@ -48,15 +48,15 @@ static void advise_down(const struct model *model, const struct situation *now, 
     }
 }
 
-static bool is_refused(enum step_kind kind)
+static bool is_refused(enum next_kind kind)
 {
-    return kind != STEP_NOTHING && kind != STEP_WATCH && kind != STEP_WAIT &&
-           kind != STEP_RECONNECT && kind != STEP_RESTART && kind != STEP_REPAIR_LINK &&
-           kind != STEP_FLIP && kind != STEP_RELIEVE;
+    return kind != NEXT_NOTHING && kind != NEXT_WATCH && kind != NEXT_WAIT &&
+           kind != NEXT_RECONNECT && kind != NEXT_RESTART && kind != NEXT_REPAIR_LINK &&
+           kind != NEXT_FLIP && kind != NEXT_RELIEVE;
 }
 
 static void cost_unreplicated(const struct model *model, const char *from, const char *to,
-                              struct step_view *out)
+                              struct next_view *out)
 {
     const struct fate_options options = {.from = from, .to = to};
     struct total_loss_view loss;
@@ -76,12 +76,12 @@ static void cost_unreplicated(const struct model *model, const char *from, const
 }
 
 static void advise_virtual_down(const struct model *model, const struct situation *now,
-                                const struct step_region *dead, const struct step_region *other,
-                                struct step_view *out)
+                                const struct next_region *dead, const struct next_region *other,
+                                struct next_view *out)
 {
     begin_step(out, SEV_CRIT, dead->name);
     if (now->has_quorum == TRI_NO) {
-        step_text_no_quorum(dead, out);
+        next_text_no_quorum(dead, out);
         return;
     }
     if (now->has_dns && now->are_users_home) {
@@ -89,10 +89,10 @@ static void advise_virtual_down(const struct model *model, const struct situatio
     } else if (!now->has_dns) {
         SAY(out, "point the clients to ", other->name, ": no dns.records are configured");
     } else if (now->has_lock == TRI_NO) {
-        step_text_no_lock(dead, out);
+        next_text_no_lock(dead, out);
         return;
     } else {
-        out->kind = STEP_FLIP;
+        out->kind = NEXT_FLIP;
         out->verb = "failover";
         SAY(out, "fail over to ", other->name, ", which only flips DNS",
             dead->role == ROLE_STANDBY ? " (--to " : "",
@@ -101,7 +101,7 @@ static void advise_virtual_down(const struct model *model, const struct situatio
     cost_unreplicated(model, dead->name, other->name, out);
 }
 
-static void advise_stalled_source(const struct model *model, struct step_view *out)
+static void advise_stalled_source(const struct model *model, struct next_view *out)
 {
     for (size_t i = 0; i < view_sources(model); i++) {
         struct source_view source;
@@ -115,11 +115,11 @@ static void advise_stalled_source(const struct model *model, struct step_view *o
 }
 
 static void virtual_next_step(const struct model *model, struct situation *now,
-                              struct step_view *out)
+                              struct next_view *out)
 {
     const struct role_pair roles = model_roles(model);
     next_step(now, out);
-    if (out->severity < SEV_WARN && out->kind != STEP_WAIT) {
+    if (out->severity < SEV_WARN && out->kind != NEXT_WAIT) {
         advise_stalled_source(model, out);
     }
     if (now->is_blind || now->acting[0] != '\0' || roles.primary >= now->region_count ||
@@ -127,8 +127,8 @@ static void virtual_next_step(const struct model *model, struct situation *now,
         return;
     }
     bool is_primary = now->regions[roles.primary].verdict == VERDICT_DOWN;
-    const struct step_region *dead = &now->regions[is_primary ? roles.primary : roles.standby];
-    const struct step_region *other = &now->regions[is_primary ? roles.standby : roles.primary];
+    const struct next_region *dead = &now->regions[is_primary ? roles.primary : roles.standby];
+    const struct next_region *other = &now->regions[is_primary ? roles.standby : roles.primary];
     /* The general advice covers records that are still propagating, unknown, or point elsewhere. */
     bool is_dns_clear = !now->has_dns || now->are_users_home || dead->dns_names > 0;
     if (dead->verdict == VERDICT_DOWN && is_dns_clear &&
@@ -137,7 +137,7 @@ static void virtual_next_step(const struct model *model, struct situation *now,
     }
 }
 
-void topology_next_step(const struct model *model, struct situation *now, struct step_view *out)
+void topology_next_step(const struct model *model, struct situation *now, struct next_view *out)
 {
     struct meta_view meta;
     struct stretch_view stretch;
@@ -167,9 +167,9 @@ void topology_next_step(const struct model *model, struct situation *now, struct
     }
     now->leader_region = NULL; /* where the meta leader is matters only to a failover */
     next_step(now, out);
-    if (out->kind == STEP_NUDGE) {
+    if (out->kind == NEXT_NUDGE) {
         begin_step(out, SEV_WARN, out->region);
-        out->kind = STEP_WAIT;
+        out->kind = NEXT_WAIT;
         SAY(out,
             "wait: mirrors are in back-off, and reconnect by themselves within about a minute");
     } else if (is_refused(out->kind)) {
@@ -177,7 +177,7 @@ void topology_next_step(const struct model *model, struct situation *now, struct
         SAY(out, "check the streams by hand: farshore cannot move them in this topology");
     }
     view_stretch(model, &stretch);
-    if (out->kind == STEP_NOTHING && stretch.severity >= SEV_WARN) {
+    if (out->kind == NEXT_NOTHING && stretch.severity >= SEV_WARN) {
         begin_step(out, stretch.severity, NULL);
         SAY(out,
             stretch.severity == SEV_CRIT ? "restore servers: "

@@ -7,6 +7,6 @@
 #include "next_step.h"
 
 /* Like next_step(), but without verbs that view_topology_refusal() refuses. May modify *now. */
-void topology_next_step(const struct model *model, struct situation *now, struct step_view *out);
+void topology_next_step(const struct model *model, struct situation *now, struct next_view *out);
 
 #endif

@@ -18,7 +18,7 @@ static void read_outage(const struct model *model, const struct situation *now,
 {
     out->service = now->service;
     for (uint32_t r = 0; r < now->region_count; r++) {
-        const struct step_region *region = &now->regions[r];
+        const struct next_region *region = &now->regions[r];
         if (region->successor == NULL) {
             continue;
         }
@@ -126,17 +126,17 @@ void outage_print_stranded(char out[STRANDED_TEXT_BYTES], const struct outage_vi
              is_short ? "" : outage->stranded_in);
 }
 
-void view_situation(const struct model *model, struct step_view *step, struct alarms_view *alarms,
+void view_situation(const struct model *model, struct next_view *step, struct alarms_view *alarms,
                     struct outage_view *outage)
 {
     struct situation now;
 
     situation_read_news(model, &now);
     topology_next_step(model, &now, step);
-    step_apply_preview(model, step);
+    next_apply_preview(model, step);
     *alarms = now.alarms;
     *outage = (struct outage_view){.concern = now.concern};
-    if (step->kind != STEP_NOTHING || now.acting[0] != '\0') {
+    if (step->kind != NEXT_NOTHING || now.acting[0] != '\0') {
         read_outage(model, &now, outage);
         int64_t run_at_ns = read_moving(model, outage);
         read_stranded(model, &now, run_at_ns, outage);

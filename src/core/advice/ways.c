@@ -35,7 +35,7 @@ bool way_has_verb(enum way way, enum plan_verb *out)
 struct trouble {
     const struct situation *now;
     const struct problem *problem;
-    const struct step_region *region;
+    const struct next_region *region;
     uint32_t slow_server; /* of that region; ROW_NONE none */
 };
 
@@ -61,10 +61,10 @@ static const char *region_of(const struct situation *now, const struct problem *
 }
 
 /* A problem of an account or a stream names no region. Its streams are in the primary. */
-static const struct step_region *find_region(const struct situation *now, const char *name)
+static const struct next_region *find_region(const struct situation *now, const char *name)
 {
-    const struct step_region *primary = NULL;
-    for (const struct step_region *one = now->regions; one < now->regions + now->region_count;
+    const struct next_region *primary = NULL;
+    for (const struct next_region *one = now->regions; one < now->regions + now->region_count;
          one++) {
         if (text_equal(one->name, name)) {
             return one;
@@ -125,7 +125,7 @@ static bool does_moving_help(const struct trouble *trouble)
 /* What each way needs that moves the streams. */
 static void judge_move(const struct trouble *trouble, char why[ADVICE_BYTES])
 {
-    const struct step_region *region = trouble->region;
+    const struct next_region *region = trouble->region;
     bool is_target_up =
         region->target_verdict == VERDICT_OK || region->target_verdict == VERDICT_DEGRADED;
     if (!region->has_origins) {
@@ -144,7 +144,7 @@ static void judge_evacuation(const struct trouble *trouble, char why[ADVICE_BYTE
     const struct situation *now = trouble->now;
     if (!strategy_has_verb(now->strategy, VERB_EVACUATE) || now->is_account_only) {
         NO_HELP(why, NEEDS_SUPER_CLUSTER);
-    } else if (!step_region_is_up(trouble->region)) {
+    } else if (!next_region_is_up(trouble->region)) {
         NO_HELP(why, trouble->region->name, " is ",
                 name_of(&names_verdict, trouble->region->verdict), ", so nothing can be drained");
     } else if (now->has_quorum == TRI_NO) {
@@ -156,10 +156,10 @@ static void judge_evacuation(const struct trouble *trouble, char why[ADVICE_BYTE
 
 static void judge_switchover(const struct trouble *trouble, char why[ADVICE_BYTES])
 {
-    const struct step_region *region = trouble->region;
+    const struct next_region *region = trouble->region;
     if (trouble->slow_server != ROW_NONE) {
         NO_HELP(why, "it would wait for the slow server");
-    } else if (!step_region_is_up(region) || 2 * region->servers_up <= region->servers) {
+    } else if (!next_region_is_up(region) || 2 * region->servers_up <= region->servers) {
         NO_HELP(why, "it needs working streams in ", region->name);
     } else {
         judge_move(trouble, why);
@@ -217,13 +217,13 @@ void view_ways(const struct model *model, struct ways_view *out)
 
 /* ---- the advice ---- */
 
-bool ways_choose(const struct step_region *region, enum way way)
+bool ways_choose(const struct next_region *region, enum way way)
 {
     const struct ways_view *ways = &region->now->ways;
     return ways->cheapest == way && text_equal(ways->region, region->name);
 }
 
-void step_text_relieve(const struct step_region *region, struct step_view *out)
+void next_text_relieve(const struct next_region *region, struct next_view *out)
 {
     const struct ways_view *ways = &region->now->ways;
     out->server = ways->server;
@@ -231,7 +231,7 @@ void step_text_relieve(const struct step_region *region, struct step_view *out)
     COST(out, "no data moves; writes pause for an election; then check its disk and CPU");
 }
 
-void step_text_evacuate(const struct step_region *region, struct step_view *out)
+void next_text_evacuate(const struct next_region *region, struct next_view *out)
 {
     const struct situation *now = region->now;
     int64_t left_ns = servers_hold_left_ns(now->model, (uint32_t)(region - now->regions), false);
@@ -246,12 +246,12 @@ void step_text_evacuate(const struct step_region *region, struct step_view *out)
     SAY(out, ", unless you can start the missing servers of ", region->name, ": ",
         now->ways.problem);
     COST(out, "an evacuation would ");
-    step_cost_loss(region, out);
+    next_cost_loss(region, out);
 }
 
-bool step_offer_evacuation(const struct situation *now, struct step_view *out)
+bool next_offer_evacuation(const struct situation *now, struct next_view *out)
 {
-    const struct step_region *region = find_region(now, now->ways.region);
+    const struct next_region *region = find_region(now, now->ways.region);
     if (now->ways.cheapest != WAY_EVACUATE || region == NULL) {
         return false;
     }

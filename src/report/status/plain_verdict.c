@@ -100,14 +100,14 @@ static bool next_own_link(struct plain_verdict *printed, const struct model *mod
 static bool next_step(struct plain_verdict *printed, const struct model *model,
                       enum severity *severity, char *text)
 {
-    struct step_view step;
+    struct next_view step;
     if (model_mono_ns(model) < printed->step_due_mono_ns) {
         return false;
     }
     int64_t pause_ns = (int64_t)(view_stream_slots(model) / 100) * STEP_PAUSE_NS;
     printed->step_due_mono_ns = model_mono_ns(model) + wide_least(pause_ns, NS_PER_S);
 
-    view_step(model, &step);
+    view_next(model, &step);
     bool is_same = printed->has_step && step.kind == printed->step &&
                    step.severity == printed->step_severity &&
                    text_equal(step.region != NULL ? step.region : "", printed->step_region);

@@ -8,11 +8,11 @@
 #include "section.h"
 
 /* Returns false if the step has no command. */
-static bool put_command(const struct status_input *in, const struct step_view *step,
+static bool put_command(const struct status_input *in, const struct next_view *step,
                         struct strbuf *out)
 {
     char arguments[ADVICE_BYTES];
-    step_command(step, arguments);
+    next_command(step, arguments);
     if (arguments[0] != '\0') {
         strbuf_printf(out, "farshore %s", arguments);
         command_put_config(in->config_path, out);
@@ -20,7 +20,7 @@ static bool put_command(const struct status_input *in, const struct step_view *s
     return arguments[0] != '\0';
 }
 
-static void put_step(const struct status_input *in, const struct step_view *step,
+static void put_step(const struct status_input *in, const struct next_view *step,
                      struct strbuf *out)
 {
     command_put_advice(in->config_path, step->text, out);
@@ -33,13 +33,13 @@ static void put_step(const struct status_input *in, const struct step_view *step
 
 static void json_next_step(const struct status_input *in, struct json_out *out)
 {
-    struct step_view step;
+    struct next_view step;
     struct strbuf text;
-    view_step(in->model, &step);
+    view_next(in->model, &step);
     strbuf_init(&text, alloc_heap());
     bool is_known = step.text[0] != '\0';
     json_open(out, "next", '{');
-    json_text(out, "step", is_known ? name_of(&names_step_kind, step.kind) : NULL);
+    json_text(out, "step", is_known ? name_of(&names_next_kind, step.kind) : NULL);
     json_text(out, "region", step.region);
     put_step(in, &step, &text);
     json_text(out, "text", is_known ? text.text : NULL);
@@ -98,9 +98,9 @@ static void print_loss(const struct model *model, struct strbuf *out)
 static void text_next(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
-    struct step_view step;
+    struct next_view step;
     struct quorum_advice advice;
-    view_step(model, &step);
+    view_next(model, &step);
     strbuf_put(out, step.text[0] != '\0' ? "next: " : "next: unknown");
     put_step(in, &step, out);
     strbuf_put(out, step.cost[0] != '\0' ? "; " : "");
@@ -121,10 +121,10 @@ static void text_next(const struct status_input *in, struct strbuf *out)
 static void metrics_next(const struct status_input *in, struct strbuf *out)
 {
     const struct model *model = in->model;
-    struct step_view step;
+    struct next_view step;
     struct quorum_advice advice;
-    view_step(model, &step);
-    prom_head(out, "farshore_next_step", "The recommended next step", &names_step_kind);
+    view_next(model, &step);
+    prom_head(out, "farshore_next_step", "The recommended next step", &names_next_kind);
     prom_sample(out, "farshore_next_step", NULL,
                 (struct prom_sample){step.text[0] != '\0', false, (int64_t)step.kind});
     view_quorum_advice(model, &advice);

@@ -56,7 +56,7 @@ static void add_actions(struct bar *bar)
     if (advised != ACTION_NONE) {
         add_key(bar, top_step_key(bar->screen, &facts->step),
                 advised == flip ? "flip DNS" : action_name(advised), 0);
-        if (facts->step.kind == STEP_FENCE && advised != fence) {
+        if (facts->step.kind == NEXT_FENCE && advised != fence) {
             add_key(bar, fence, "fence", 1);
         }
         if (advised == action_of_verb(VERB_FAILOVER) && facts->dns.is_watched) {

@@ -287,10 +287,10 @@ static int draw_topology(const struct screen *screen, const struct area *area, i
 /* The advised step with its full cost, which does not fit in the top line. */
 static int draw_step(const struct screen *screen, const struct area *area, int y)
 {
-    struct step_view step;
+    struct next_view step;
     char text[ADVICE_BYTES];
 
-    view_step(screen->model, &step);
+    view_next(screen->model, &step);
     if (step.text[0] == '\0') {
         return y;
     }

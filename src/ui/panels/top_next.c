@@ -92,7 +92,7 @@ static void fit_names(const struct area *area, char text[SEGMENT_BYTES], int col
 static void step_segment(const struct top_facts *facts, const struct top_keys *keys,
                          struct segment *out)
 {
-    const struct step_view *step = &facts->step;
+    const struct next_view *step = &facts->step;
     const char *blank = keys->step[0] != '\0' ? " " : "";
     char before[2 * SEGMENT_BYTES];
     char text[3 * SEGMENT_BYTES];

@@ -410,24 +410,24 @@ static void put_stream_ref(const char *account, const char *stream, struct strbu
     stream_ref_put(out, stream);
 }
 
-static void put_step_streams(const struct step_view *step, struct strbuf *out)
+static void put_step_streams(const struct next_view *step, struct strbuf *out)
 {
     put_stream_ref(step->account, step->stream, out);
-    for (size_t i = 0; i < STEP_EMPTIES - 1 && step->more[i].stream != NULL; i++) {
+    for (size_t i = 0; i < NEXT_EMPTIES - 1 && step->more[i].stream != NULL; i++) {
         strbuf_put_char(out, ',');
         put_stream_ref(step->more[i].account, step->more[i].stream, out);
     }
 }
 
 /* The arguments of the step's form, as they would be typed after its name. */
-static void put_step_words(const struct step_view *step, struct strbuf *out)
+static void put_step_words(const struct next_view *step, struct strbuf *out)
 {
     if (step->creates_empty) {
         strbuf_put(out, "create-empty ");
         put_step_streams(step, out);
         strbuf_put_char(out, ' ');
     }
-    if ((step->has_from || step->kind == STEP_UNFENCE) && step->region != NULL) {
+    if ((step->has_from || step->kind == NEXT_UNFENCE) && step->region != NULL) {
         STRBUF_PUT(out, "from ", step->region, " ");
     }
     if (step->server != NULL) {
@@ -442,7 +442,7 @@ static void put_step_words(const struct step_view *step, struct strbuf *out)
 static void open_next(struct ui *ui)
 {
     struct acting_view acting;
-    struct step_view step;
+    struct next_view step;
     struct strbuf words;
 
     view_acting(ui->model, &acting);

@@ -61,7 +61,7 @@ struct top_facts {
     struct meta_view meta;
     struct dns_total_view dns;
     struct acting_view acting; /* the current run, on any machine */
-    struct step_view step;
+    struct next_view step;
     struct top_keys keys; /* filled in by top_keys_read() */
     struct outage_view outage;
     struct last_check_view check;
@@ -80,10 +80,10 @@ struct top_facts {
 void top_facts_read(const struct model *model, struct top_facts *out);
 
 /* The action whose form or page is for the advised step; ACTION_NONE: it is done by hand, or not at all. */
-enum action top_step_action(const struct step_view *step);
+enum action top_step_action(const struct next_view *step);
 
 /* The action whose key the screen names for it: ACTION_NEXT, unless the keymap has no key for that. */
-enum action top_step_key(const struct screen *screen, const struct step_view *step);
+enum action top_step_key(const struct screen *screen, const struct next_view *step);
 
 /* Fill in facts->keys from the keymap and what is open on the screen. */
 void top_keys_read(const struct screen *screen, struct top_facts *facts);

@@ -171,7 +171,7 @@ void top_facts_read(const struct model *model, struct top_facts *out)
     read_survival(model, out);
 }
 
-enum action top_step_action(const struct step_view *step)
+enum action top_step_action(const struct next_view *step)
 {
     const char *verb = step->verb != NULL ? step->verb : step->plan;
     if (step->is_returning) {
@@ -180,7 +180,7 @@ enum action top_step_action(const struct step_view *step)
     return step->run != NULL ? ACTION_RUN : verb != NULL ? action_by_name(verb) : ACTION_NONE;
 }
 
-enum action top_step_key(const struct screen *screen, const struct step_view *step)
+enum action top_step_key(const struct screen *screen, const struct next_view *step)
 {
     char key[KEY_LABEL_BYTES];
     enum action action = top_step_action(step);
@@ -221,10 +221,10 @@ void top_keys_read(const struct screen *screen, struct top_facts *facts)
         key_label(screen, top_step_key(screen, &facts->step), "", keys->step, sizeof(keys->step));
     }
     if (facts->trouble == 0 &&
-        (facts->step.kind == STEP_NOTHING || action == action_of_verb(VERB_LEADER))) {
+        (facts->step.kind == NEXT_NOTHING || action == action_of_verb(VERB_LEADER))) {
         read_lab_hint(screen, keys);
     }
-    if (facts->step.kind == STEP_FENCE) {
+    if (facts->step.kind == NEXT_FENCE) {
         key_label(screen, action_of_verb(VERB_FENCE), "", keys->fence, sizeof(keys->fence));
     }
     if (!screen->top->is_writable && action_describe(action).class == ACTION_DANGER) {

@@ -82,10 +82,10 @@ struct moved_view moved(void)
     return view;
 }
 
-struct step_view step(void)
+struct next_view step(void)
 {
-    struct step_view view;
-    view_step(world.model, &view);
+    struct next_view view;
+    view_next(world.model, &view);
     return view;
 }
 

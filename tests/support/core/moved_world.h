@@ -27,7 +27,7 @@ int moved_over(void **state);
 
 /* rg1, and what to do. */
 struct moved_view moved(void);
-struct step_view step(void);
+struct next_view step(void);
 
 void lose_rg1(void);
 void return_rg1(void);

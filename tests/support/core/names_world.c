@@ -258,10 +258,10 @@ void play_harmful_return(void)
     pass(70);
 }
 
-struct step_view step(void)
+struct next_view step(void)
 {
-    struct step_view view;
-    view_step(world.model, &view);
+    struct next_view view;
+    view_next(world.model, &view);
     return view;
 }
 

@@ -78,7 +78,7 @@ void add_failed_over_bucket(void);
 /* A failover and a return in which ORDERS takes 14 writes, KV_LOCKS takes 2, and a consumer stops. */
 void play_harmful_return(void);
 
-struct step_view step(void);
+struct next_view step(void);
 struct moved_view moved_of(size_t region);
 struct alarms_view alarms(void);
 

@@ -13,7 +13,7 @@ void steps_make_well(struct situation *now)
     now->strategy = &strategy_names_not_kept;
     now->region_count = 3;
     for (unsigned i = 0; i < 3; i++) {
-        now->regions[i] = (struct step_region){
+        now->regions[i] = (struct next_region){
             .name = names[i], .role = roles[i], .reason = "1/3 servers respond"};
         now->regions[i].hold_left_ns = -1;
         now->regions[i].clear_left_ns = -1;

@@ -78,14 +78,14 @@ static void conclude(struct situation_views *out, enum verdict verdict, int64_t 
     out->top.trouble = verdict == VERDICT_OK ? 0 : 1;
 }
 
-static void step(struct situation_views *out, enum step_kind kind, enum severity severity,
+static void step(struct situation_views *out, enum next_kind kind, enum severity severity,
                  const char *text, const char *cost, int64_t left_s)
 {
-    struct step_view *row = &out->top.step;
+    struct next_view *row = &out->top.step;
 
     row->kind = kind;
     row->severity = severity;
-    row->region = kind == STEP_NOTHING ? NULL : "rg1";
+    row->region = kind == NEXT_NOTHING ? NULL : "rg1";
     row->left_ns = left_s < 0 ? -1 : left_s * NS_PER_S;
     text_copy(row->text, sizeof(row->text), text);
     text_copy(row->cost, sizeof(row->cost), cost);
@@ -145,7 +145,7 @@ static void make_silent(struct situation_views *out, enum situation situation)
                  CONFIDENCE_MEDIUM, 6);
         verdict->hold_left_ns = 7 * NS_PER_S - NS_PER_MS;
         (void)strcpy(verdict->change, "DOWN in 7.0s without a sign of life");
-        step(out, STEP_WAIT, SEV_WARN, "wait 7 s for the hold: rg1 may come back", "", 7);
+        step(out, NEXT_WAIT, SEV_WARN, "wait 7 s for the hold: rg1 may come back", "", 7);
         lose(out, 0, 320);
         return;
     }
@@ -155,7 +155,7 @@ static void make_silent(struct situation_views *out, enum situation situation)
     out->evidence.witnesses[5].is_dissent = true;
     (void)strcpy(verdict->dissent, "W6");
     (void)strcpy(verdict->change, "any sign of life from it");
-    step(out, STEP_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
+    step(out, NEXT_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
          "a failover would lose 1,204-1,814 messages +320/s", 23);
     out->top.step.fence_at = strlen("fail over to rg2, or ");
     out->top.step.is_cost_loss = true;
@@ -182,7 +182,7 @@ static void make_other(struct situation_views *out, enum situation situation)
         conclude(out, VERDICT_UNREACHABLE, 12, "our connection broke; 2/2 other regions reach it",
                  CONFIDENCE_HIGH, 6);
         (void)strcpy(verdict->change, "an answer over our own connection");
-        step(out, STEP_RECONNECT, SEV_CRIT,
+        step(out, NEXT_RECONNECT, SEV_CRIT,
              "reconnect yourself: rg1 lives, only you do not reach it", "do not fail over", -1);
     } else if (situation == SITUATION_DEGRADED) {
         witnesses(&out->evidence, SAYS_UP, SAYS_UP, SAYS_SILENT);
@@ -190,7 +190,7 @@ static void make_other(struct situation_views *out, enum situation situation)
         (void)strcpy(out->evidence.witnesses[5].detail, "503");
         conclude(out, VERDICT_DEGRADED, 61,
                  "3/3 servers answer; probe lb says http5xx: the application", CONFIDENCE_HIGH, 6);
-        step(out, STEP_WATCH, SEV_WARN, "look at the application of rg1: NATS is well there", "",
+        step(out, NEXT_WATCH, SEV_WARN, "look at the application of rg1: NATS is well there", "",
              -1);
     } else if (situation == SITUATION_BLIND) {
         out->own.count = 0;
@@ -208,7 +208,7 @@ static void make_other(struct situation_views *out, enum situation situation)
         out->top.meta.leader = NULL;
         out->top.meta.last_leader = "rg2-n1";
         out->top.is_survival_known = false;
-        step(out, STEP_RECONNECT, SEV_CRIT,
+        step(out, NEXT_RECONNECT, SEV_CRIT,
              "reconnect yourself: neither controls nor regions answer", "", -1);
         out->write.trust = TRUST_LAST_KNOWN;
         out->write.age_ns = 9 * NS_PER_S;
@@ -224,7 +224,7 @@ static void make_other(struct situation_views *out, enum situation situation)
         out->top.has_loss = true;
         out->top.loss = (struct total_loss_view){
             .mirrors = 2, .unknown = 2, .high = -1, .sample_age_ns = -1, .rpo_ns = -1};
-        step(out, STEP_WAIT, SEV_UNKNOWN, "wait for samples", "", -1);
+        step(out, NEXT_WAIT, SEV_UNKNOWN, "wait for samples", "", -1);
         out->write.trust = TRUST_UNKNOWN;
     }
 }
@@ -247,7 +247,7 @@ void situation_make(enum situation situation, struct situation_views *out)
     if (situation == SITUATION_WELL) {
         witnesses(&out->evidence, SAYS_UP, SAYS_UP, SAYS_UP);
         conclude(out, VERDICT_OK, 75, "3/3 servers answer", CONFIDENCE_HIGH, 6);
-        step(out, STEP_NOTHING, SEV_OK, "nothing: all is well", "", -1);
+        step(out, NEXT_NOTHING, SEV_OK, "nothing: all is well", "", -1);
     } else if (situation == SITUATION_SUSPECT || situation == SITUATION_DOWN_WITH_DISSENT ||
                situation == SITUATION_TWO_DOWN) {
         make_silent(out, situation);

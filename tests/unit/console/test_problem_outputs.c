@@ -130,7 +130,7 @@ static void expect_screens(const struct problem_kind *kind)
     bool has_clause = kind == &problem_region || kind == &problem_old_region ||
                       kind == &problem_quorum || kind == &problem_survival;
     char title[96];
-    struct step_view step;
+    struct next_view step;
     if (!has_clause) {
         draw(false);
         expect_text("the headline", TEXT);
@@ -141,7 +141,7 @@ static void expect_screens(const struct problem_kind *kind)
     }
     top_title(world.model, title, sizeof(title));
     assert_memory_equal(title, "!! " BRIEF, strlen("!! " BRIEF));
-    view_step(world.model, &step);
+    view_next(world.model, &step);
     assert_true(kind->is_instant || strstr(step.text, TEXT) != NULL);
 }
 

@@ -17,38 +17,39 @@
 
 #define ADVICE_BYTES 192
 
-enum step_kind {
-    STEP_NOTHING,     /* everything is healthy */
-    STEP_WATCH,       /* unhealthy, but no farshore command would help */
-    STEP_WAIT,        /* for the hold-down time, the clear time or more samples */
-    STEP_RECONNECT,   /* restore farshore's own connection first */
-    STEP_FENCE,       /* fence the origin while that is still possible */
-    STEP_RESCUE,      /* restore the meta quorum (servers from 2.15 on) */
-    STEP_PROMOTE,     /* promote the mirrors */
-    STEP_MOVE_LEADER, /* move the meta leader out of the primary */
-    STEP_NUDGE,       /* reconnect a mirror that is in back-off */
-    STEP_RESTART,     /* restart a server that still has pre-fence subjects */
-    STEP_REPAIR_LINK, /* split brain: do not fail over */
-    STEP_UNFENCE,     /* unfence a region that returned before any promotion */
-    STEP_RECONCILE,   /* copy messages that only the returned region has */
-    STEP_FLIP,        /* point DNS to the region that has the streams */
-    STEP_RECLAIM,     /* give promoted streams their original names */
-    STEP_FAILBACK,    /* or demote: reclaimed streams have no copy in the returned region */
-    STEP_FINISH,      /* complete an interrupted switchover, failback or demote */
-    STEP_RELIEVE,     /* move the leaders off a slow server */
-    STEP_EVACUATE,    /* leave a region that responds, but whose streams fail */
+/* What NEXT advises. The steps of a run are another thing: see core/plan/step_kind.h. */
+enum next_kind {
+    NEXT_NOTHING,     /* everything is healthy */
+    NEXT_WATCH,       /* unhealthy, but no farshore command would help */
+    NEXT_WAIT,        /* for the hold-down time, the clear time or more samples */
+    NEXT_RECONNECT,   /* restore farshore's own connection first */
+    NEXT_FENCE,       /* fence the origin while that is still possible */
+    NEXT_RESCUE,      /* restore the meta quorum (servers from 2.15 on) */
+    NEXT_PROMOTE,     /* promote the mirrors */
+    NEXT_MOVE_LEADER, /* move the meta leader out of the primary */
+    NEXT_NUDGE,       /* reconnect a mirror that is in back-off */
+    NEXT_RESTART,     /* restart a server that still has pre-fence subjects */
+    NEXT_REPAIR_LINK, /* split brain: do not fail over */
+    NEXT_UNFENCE,     /* unfence a region that returned before any promotion */
+    NEXT_RECONCILE,   /* copy messages that only the returned region has */
+    NEXT_FLIP,        /* point DNS to the region that has the streams */
+    NEXT_RECLAIM,     /* give promoted streams their original names */
+    NEXT_FAILBACK,    /* or demote: reclaimed streams have no copy in the returned region */
+    NEXT_FINISH,      /* complete an interrupted switchover, failback or demote */
+    NEXT_RELIEVE,     /* move the leaders off a slow server */
+    NEXT_EVACUATE,    /* leave a region that responds, but whose streams fail */
 };
 
-extern const struct name_table names_step_kind;
+extern const struct name_table names_next_kind;
 
-#define STEP_EMPTIES 8 /* further streams are left to the next step */
+#define NEXT_EMPTIES 8 /* further streams are left to the next step */
 
-struct step_stream_name {
+struct next_stream_name {
     const char *account, *stream; /* NULL none */
 };
 
-struct step_view {
-    enum step_kind kind;
+struct next_view {
+    enum next_kind kind;
     enum severity severity;
     const char *region; /* NULL if the step is not about one region */
     const char *verb;   /* the verb that does it, or NULL */
@@ -66,7 +67,7 @@ struct step_view {
     bool skips_others;  /* and with --streams too, so that no other stream can hold them up */
     bool has_from;      /* its command needs --from with the region */
     const char *account, *stream; /* its command is only for this stream; each may be NULL */
-    struct step_stream_name more[STEP_EMPTIES - 1]; /* and for these */
+    struct next_stream_name more[NEXT_EMPTIES - 1]; /* and for these */
     char text[ADVICE_BYTES];                        /* what to do */
     char cost[ADVICE_BYTES];                        /* what it costs or risks; may be "" */
     size_t fence_at;   /* where `text` offers a fence instead of the verb; 0: nowhere */
@@ -122,13 +123,13 @@ struct quorum_advice {
 };
 
 /* Does the step's command name its region with --from? */
-bool step_names_from(const struct step_view *step);
+bool next_names_from(const struct next_view *step);
 
 /* Write the shell-quoted arguments of the farshore command that starts the step, or "". */
-void step_command(const struct step_view *step, char out[ADVICE_BYTES]);
+void next_command(const struct next_view *step, char out[ADVICE_BYTES]);
 
 /* What to do now; text "" and SEV_UNKNOWN while no region is known. */
-void view_step(const struct model *model, struct step_view *out);
+void view_next(const struct model *model, struct next_view *out);
 
 /* Can the region's streams still be fenced? region_index must be below view_regions(). */
 void view_fence(const struct model *model, size_t region_index, struct fence_view *out);

@@ -13,7 +13,7 @@
 #include "farshore/core/model/model.h"
 
 struct alarms_view;
-struct step_view;
+struct next_view;
 
 struct outage_view {
     struct service_view service;
@@ -43,10 +43,10 @@ void outage_print_stranded(char out[STRANDED_TEXT_BYTES], const struct outage_vi
                            bool is_short);
 
 /*
- * view_step(), view_alarms() and the outage, from one walk over the streams. The outage is empty while the
- * next step is STEP_NOTHING and no run is active. Unlike view_step(), this ignores blips (attention.h).
+ * view_next(), view_alarms() and the outage, from one walk over the streams. The outage is empty while the
+ * next step is NEXT_NOTHING and no run is active. Unlike view_next(), this ignores blips (attention.h).
  */
-void view_situation(const struct model *model, struct step_view *step, struct alarms_view *alarms,
+void view_situation(const struct model *model, struct next_view *step, struct alarms_view *alarms,
                     struct outage_view *outage);
 
 #endif

@@ -382,7 +382,7 @@ static void a_stopped_run_has_one_cause_and_one_recommended_key(void **state)
     except = NULL;
     assert_true(run_form(world.model, RUN_HERE, false, &form));
     assert_true(view_run(world.model, RUN_HERE, &run));
-    run_form_next(&run, &(struct step_view){.run = RUN}, &form);
+    run_form_next(&run, &(struct next_view){.run = RUN}, &form);
     run_form_choices(&run, "AGENTESE", false, false, &form);
     assert_string_equal(form.lines[1].mark, "Cause");
     assert_string_equal(form.lines[2].text, "AGENTESE, EVENTS");

@@ -148,10 +148,10 @@ static struct total_loss_view total(size_t region)
     return view;
 }
 
-static struct step_view step(void)
+static struct next_view step(void)
 {
-    struct step_view view;
-    view_step(world.model, &view);
+    struct next_view view;
+    view_next(world.model, &view);
     return view;
 }
 
@@ -235,7 +235,7 @@ static void nothing_is_said_of_a_region_never_seen_or_while_blind(void **state)
     world.is_deaf[0] = world.is_deaf[1] = world.is_deaf[2] = true;
     world_seconds(&world, 20);
     assert_int_equal(fence().window, FENCE_UNKNOWN);
-    assert_int_equal(step().kind, STEP_RECONNECT);
+    assert_int_equal(step().kind, NEXT_RECONNECT);
 }
 
 /* ---- the quorum ---- */
@@ -252,7 +252,7 @@ static void with_an_arbiter_the_quorum_survives_any_region(void **state)
     assert_int_equal(quorum().severity, SEV_INFO);
     assert_string_equal(
         quorum().text, "quorum survives losing any region; the meta leader is in the primary, rg1");
-    assert_int_equal(step().kind, STEP_MOVE_LEADER);
+    assert_int_equal(step().kind, NEXT_MOVE_LEADER);
 }
 
 static void two_equal_regions_are_advised_of_an_arbiter(void **state)
@@ -371,18 +371,18 @@ static void a_killed_region_leads_from_waiting_to_the_fence(void **state)
     (void)state;
     world_of(7, 6);
     seconds_of(130, 10);
-    assert_int_equal(step().kind, STEP_NOTHING);
+    assert_int_equal(step().kind, NEXT_NOTHING);
     kill_rg1();
     dead_seconds(5);
-    assert_int_equal(step().kind, STEP_WAIT);
+    assert_int_equal(step().kind, NEXT_WAIT);
     assert_string_equal(step().region, "rg1");
     dead_seconds(10);
-    assert_int_equal(step().kind, STEP_FENCE);
+    assert_int_equal(step().kind, NEXT_FENCE);
     assert_non_null(strstr(step().text, "fail over to rg2, or fence only"));
     assert_in_range(step().left_ns, 60 * NS_PER_S, 120 * NS_PER_S);
     assert_non_null(strstr(step().cost, "lose 0-"));
     dead_seconds(140);
-    assert_int_equal(step().kind, STEP_PROMOTE);
+    assert_int_equal(step().kind, NEXT_PROMOTE);
     assert_non_null(strstr(step().text, "then promotes 2 mirrors"));
 }
 
@@ -393,9 +393,9 @@ static void three_and_three_lead_to_the_rescue(void **state)
     seconds_of(130, 10);
     kill_rg1();
     dead_seconds(30);
-    assert_int_equal(step().kind, STEP_RESCUE);
+    assert_int_equal(step().kind, NEXT_RESCUE);
     versions_are(3, 6, "2.14.9");
-    assert_int_equal(step().kind, STEP_WATCH);
+    assert_int_equal(step().kind, NEXT_WATCH);
     assert_non_null(strstr(step().cost, "a rescue needs nats-server 2.15"));
 }
 

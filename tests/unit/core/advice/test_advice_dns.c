@@ -13,9 +13,9 @@
 
 static struct situation situation;
 
-static struct step_view step_of(struct situation *now)
+static struct next_view step_of(struct situation *now)
 {
-    struct step_view step;
+    struct next_view step;
     next_step(now, &step);
     assert_true(strlen(step.text) < ADVICE_BYTES - 1 && strlen(step.cost) < ADVICE_BYTES - 1);
     return step;
@@ -44,8 +44,8 @@ static void users_of_a_dead_region_are_led_to_its_streams(void **state)
 {
     (void)state;
     struct situation *now = streams_have_moved();
-    struct step_view step = step_of(now);
-    assert_int_equal(step.kind, STEP_FLIP);
+    struct next_view step = step_of(now);
+    assert_int_equal(step.kind, NEXT_FLIP);
     assert_int_equal(step.severity, SEV_CRIT);
     assert_string_equal(step.region, "rg1");
     assert_string_equal(step.text, "flip DNS to rg2: 2 records still point to rg1, which is DOWN");
@@ -62,7 +62,7 @@ static void no_flip_is_advised_to_a_region_that_is_not_well(void **state)
     (void)state;
     struct situation *now = streams_have_moved();
     RG2.verdict = VERDICT_SUSPECT;
-    assert_int_not_equal(step_of(now).kind, STEP_FLIP);
+    assert_int_not_equal(step_of(now).kind, NEXT_FLIP);
     RG2.verdict = VERDICT_OK;
     now->dns_home = NULL; /* a part of the streams writes elsewhere */
     assert_string_equal(step_of(now).text,
@@ -75,8 +75,8 @@ static void behind_a_flip_old_answers_are_waited_for(void **state)
     struct situation *now = streams_have_moved();
     RG1.dns_names = 0;
     now->dns_left_ns = 41 * NS_PER_S;
-    struct step_view step = step_of(now);
-    assert_int_equal(step.kind, STEP_WAIT);
+    struct next_view step = step_of(now);
+    assert_int_equal(step.kind, NEXT_WAIT);
     assert_true(step.left_ns == 41 * NS_PER_S && step.region == NULL);
     assert_string_equal(step.text, "wait 41s: resolvers may still have the old DNS answer cached");
     now->dns_left_ns = 0;
@@ -124,8 +124,8 @@ static void a_name_that_leads_to_a_stranger_is_led_home(void **state)
     now->dns_foreign = "api.example.org.";
     now->dns_foreign_values = "203.0.113.9";
     now->dns_left_ns = 41 * NS_PER_S;
-    struct step_view step = step_of(now);
-    assert_int_equal(step.kind, STEP_FLIP);
+    struct next_view step = step_of(now);
+    assert_int_equal(step.kind, NEXT_FLIP);
     assert_int_equal(step.severity, SEV_WARN);
     assert_string_equal(
         step.text,
@@ -133,7 +133,7 @@ static void a_name_that_leads_to_a_stranger_is_led_home(void **state)
     assert_string_equal(
         step.cost, "first find out who changed the record, and why: the change may be repeated");
     RG1.verdict = VERDICT_SUSPECT; /* nobody is led there now */
-    assert_int_not_equal(step_of(now).kind, STEP_FLIP);
+    assert_int_not_equal(step_of(now).kind, NEXT_FLIP);
 }
 
 static void a_name_that_is_gone_is_put_back(void **state)
@@ -142,7 +142,7 @@ static void a_name_that_is_gone_is_put_back(void **state)
     struct situation *now = &situation;
     steps_make_well(now);
     now->dns_empty = "api.example.org.";
-    struct step_view step = step_of(now);
+    struct next_view step = step_of(now);
     assert_int_equal(step.severity, SEV_CRIT);
     assert_string_equal(
         step.text,

@@ -15,9 +15,9 @@
 
 static struct situation situation;
 
-static struct step_view step_of(struct situation *now)
+static struct next_view step_of(struct situation *now)
 {
-    struct step_view step;
+    struct next_view step;
     next_step(now, &step);
     return step;
 }
@@ -50,11 +50,11 @@ static void without_the_lock_nothing_is_recommended_that_needs_it(void **state)
     (void)state;
     struct situation *now = rg1_is_down();
     now->has_lock = TRI_NO;
-    assert_int_equal(step_of(now).kind, STEP_WATCH);
+    assert_int_equal(step_of(now).kind, NEXT_WATCH);
     assert_string_equal(step_of(now).text, "run `farshore plan failover`: the run creates the "
                                            "missing bucket FARSHORE_LOCK");
     now->has_lock = TRI_UNKNOWN;
-    assert_int_equal(step_of(now).kind, STEP_FENCE);
+    assert_int_equal(step_of(now).kind, NEXT_FENCE);
 }
 
 static void a_mirror_far_behind_is_no_calm(void **state)
@@ -64,7 +64,7 @@ static void a_mirror_far_behind_is_no_calm(void **state)
     steps_make_well(now);
     RG1.late = 2;
     RG1.late_name = "AGENTESE_MIRROR";
-    assert_int_equal(step_of(now).kind, STEP_WATCH);
+    assert_int_equal(step_of(now).kind, NEXT_WATCH);
     assert_int_equal(step_of(now).severity, SEV_WARN);
     assert_string_equal(step_of(now).text,
                         "watch mirror AGENTESE_MIRROR and 1 more: the lag is over the limit");
@@ -168,7 +168,7 @@ static void the_lock_is_missing_only_when_all_have_told_their_streams(void **sta
 /* Between the last tick of the clear time and the next there is nothing to repair either. */
 static void a_region_that_is_back_is_waited_for_to_the_end(void **state)
 {
-    struct step_view step = {0};
+    struct next_view step = {0};
     unsigned waits = 0;
     (void)state;
     for (unsigned i = 0; i < 3; i++) {
@@ -189,7 +189,7 @@ static void a_region_that_is_back_is_waited_for_to_the_end(void **state)
         bool is_last = verdict.clear_left_ns >= 0 && verdict.clear_left_ns <= NS_PER_S;
         world_pass(&world, is_last ? verdict.clear_left_ns : 0);
         origin_is_at(seq);
-        view_step(world.model, &step);
+        view_next(world.model, &step);
         assert_null(strstr(step.text, "repair rg1"));
         waits += is_last ? 1 : 0;
     }
@@ -206,7 +206,7 @@ static void a_login_that_cannot_be_read_is_named_in_whole_words(void **state)
     steps_make_well(now);
     RG2.verdict = VERDICT_UNKNOWN;
     RG2.conn_fault = "login: there is no nats context nixda";
-    assert_int_equal(step_of(now).kind, STEP_RECONNECT);
+    assert_int_equal(step_of(now).kind, NEXT_RECONNECT);
     assert_string_equal(step_of(now).text,
                         "fix the credentials of rg2: there is no nats context nixda");
     RG2.conn_fault = "login: /srv/secrets/of/this/place/and/of/that/other/one/farshore/view/login/"

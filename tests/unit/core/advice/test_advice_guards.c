@@ -13,11 +13,11 @@
 
 static void check_guards(struct situation *now)
 {
-    struct step_view step;
+    struct next_view step;
     next_step(now, &step);
-    bool is_act = step.kind == STEP_FENCE || step.kind == STEP_PROMOTE;
-    const struct step_region *rg1 = &now->regions[0];
-    if (is_act || step.kind == STEP_RESCUE) {
+    bool is_act = step.kind == NEXT_FENCE || step.kind == NEXT_PROMOTE;
+    const struct next_region *rg1 = &now->regions[0];
+    if (is_act || step.kind == NEXT_RESCUE) {
         assert_int_equal(rg1->verdict, VERDICT_DOWN);
         assert_false(now->is_blind);
         assert_true(rg1->target_verdict == VERDICT_OK || rg1->target_verdict == VERDICT_DEGRADED);
@@ -25,17 +25,17 @@ static void check_guards(struct situation *now)
     assert_true(!is_act || (now->has_quorum == TRI_YES && rg1->unconfigured == 0));
     assert_true(!is_act ||
                 (now->has_lock != TRI_NO && !rg1->is_target_off && !rg1->is_target_weak));
-    assert_true(step.kind != STEP_RESTART || rg1->servers_up == rg1->servers);
-    assert_true(step.kind != STEP_RESCUE ||
+    assert_true(step.kind != NEXT_RESTART || rg1->servers_up == rg1->servers);
+    assert_true(step.kind != NEXT_RESCUE ||
                 (now->has_quorum == TRI_NO && now->has_rescue == TRI_YES));
-    assert_true(step.kind != STEP_FENCE || rg1->fence.window == FENCE_OPEN);
-    if (step.kind == STEP_PROMOTE) {
+    assert_true(step.kind != NEXT_FENCE || rg1->fence.window == FENCE_OPEN);
+    if (step.kind == NEXT_PROMOTE) {
         assert_true(rg1->loss.unknown < rg1->loss.mirrors);
         assert_true(rg1->fence.window != FENCE_UNKNOWN);
         assert_string_equal(step.verb,
                             "failover"); /* unlike `promote`, it reopens a closed window */
     }
-    assert_true(step.kind != STEP_NOTHING || (rg1->verdict == VERDICT_OK && !now->is_blind));
+    assert_true(step.kind != NEXT_NOTHING || (rg1->verdict == VERDICT_OK && !now->is_blind));
     assert_true(step.text[0] != '\0');
 }
 

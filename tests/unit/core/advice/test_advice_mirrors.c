@@ -10,8 +10,8 @@
 static const char *command(void)
 {
     static char text[ADVICE_BYTES];
-    const struct step_view view = step();
-    step_command(&view, text);
+    const struct next_view view = step();
+    next_command(&view, text);
     return text;
 }
 
@@ -87,7 +87,7 @@ static void a_fenced_origin_whose_mirror_is_in_a_snapshot_is_unfenced(void **sta
     start_later();
     world_post(&world, &move);
     pass(15);
-    assert_int_not_equal(step().kind, STEP_UNFENCE); /* the mirror was promoted */
+    assert_int_not_equal(step().kind, NEXT_UNFENCE); /* the mirror was promoted */
     streams[MIRROR].name = NULL;
     pass(15);
     assert_string_equal(command(), "plan unfence --from rg1 --streams ORDERS");

@@ -15,9 +15,9 @@
 
 static struct situation situation;
 
-static struct step_view step_of(struct situation *now)
+static struct next_view step_of(struct situation *now)
 {
-    struct step_view step;
+    struct next_view step;
     next_step(now, &step);
     assert_true(strlen(step.text) < ADVICE_BYTES - 1 && strlen(step.cost) < ADVICE_BYTES - 1);
     return step;
@@ -59,8 +59,8 @@ static void what_lies_there_alone_is_the_tail_and_the_strays(void **state)
         struct situation *now = rg1_is_back(MOVED_FENCED);
         RG1.moved.tail = rows[i].tail;
         RG1.moved.strays = rows[i].strays;
-        struct step_view step = step_of(now);
-        assert_int_equal(step.kind, STEP_RECONCILE);
+        struct next_view step = step_of(now);
+        assert_int_equal(step.kind, NEXT_RECONCILE);
         assert_string_equal(step.text, rows[i].text);
         bool is_nothing = rows[i].tail == 0 && rows[i].strays == 0;
         assert_true((strstr(step.cost, "delete nothing there") == NULL) == is_nothing);
@@ -74,10 +74,10 @@ static void no_run_hides_a_split_brain(void **state)
     struct situation *now = rg1_is_back(MOVED_SPLIT);
     text_copy(now->acting, sizeof(now->acting), "root: failover 8/13");
     assert_int_equal(step_of(now).severity, SEV_CRIT);
-    assert_int_equal(step_of(now).kind, STEP_FENCE);
+    assert_int_equal(step_of(now).kind, NEXT_FENCE);
     now = rg1_is_back(MOVED_FENCED);
     text_copy(now->acting, sizeof(now->acting), "root: failover 8/13");
-    assert_int_equal(step_of(now).kind, STEP_WAIT);
+    assert_int_equal(step_of(now).kind, NEXT_WAIT);
 }
 
 static void a_split_brain_without_a_known_server_is_a_whole_sentence(void **state)
@@ -164,7 +164,7 @@ static void a_region_that_comes_back_is_waited_for(void **state)
     struct situation *now = rg1_is_back(MOVED_NOTHING);
     RG1.verdict = VERDICT_DEGRADED;
     RG1.is_starting = true;
-    assert_int_equal(step_of(now).kind, STEP_WAIT);
+    assert_int_equal(step_of(now).kind, NEXT_WAIT);
     assert_string_equal(step_of(now).text, "wait: rg1 is coming back: 1/3 servers respond");
 }
 

@@ -42,12 +42,12 @@ static void reclaim_is_next_while_streams_lack_their_names(void **state)
     (void)state;
     kill_rg1();
     promote_mirror(2);
-    assert_int_equal(step().kind, STEP_RECLAIM);
+    assert_int_equal(step().kind, NEXT_RECLAIM);
     assert_string_equal(step().text, "reclaim ORDERS, and point clients and DNS to rg2: clients "
                                      "that use the original stream name fail until then");
     reclaim_name(0);
     pass(3);
-    assert_int_equal(step().kind, STEP_WATCH);
+    assert_int_equal(step().kind, NEXT_WATCH);
     assert_non_null(strstr(step().text, "point clients and DNS to rg2; `farshore plan return`"));
     assert_non_null(strstr(step().cost, "until then there is no standby"));
 }
@@ -58,7 +58,7 @@ static void reclaim_is_not_offered_on_servers_that_cannot_do_it(void **state)
     world.version = "2.9.10";
     kill_rg1();
     promote_mirror(2);
-    assert_int_equal(step().kind, STEP_WATCH);
+    assert_int_equal(step().kind, NEXT_WATCH);
 }
 
 static void reclaim_is_not_offered_for_a_stream_with_sources(void **state)
@@ -68,7 +68,7 @@ static void reclaim_is_not_offered_for_a_stream_with_sources(void **state)
     pass(1);
     kill_rg1();
     promote_mirror(2);
-    assert_int_equal(step().kind, STEP_WATCH);
+    assert_int_equal(step().kind, NEXT_WATCH);
 }
 
 static void a_bucket_that_was_left_alone_is_not_to_be_promoted(void **state)
@@ -76,9 +76,9 @@ static void a_bucket_that_was_left_alone_is_not_to_be_promoted(void **state)
     (void)state;
     add_bucket();
     kill_rg1();
-    assert_true(step().kind == STEP_FENCE || step().kind == STEP_PROMOTE);
+    assert_true(step().kind == NEXT_FENCE || step().kind == NEXT_PROMOTE);
     promote_mirror(2);
-    assert_int_equal(step().kind, STEP_RECLAIM);
+    assert_int_equal(step().kind, NEXT_RECLAIM);
     assert_non_null(strstr(step().cost, "reclaim also restores KV_config;"));
 }
 
@@ -87,12 +87,12 @@ static void a_promoted_work_queue_is_reclaimed_before_a_failback(void **state)
     (void)state;
     streams[ORIGIN].more = ",\"retention\":\"workqueue\"";
     fail_over_and_return();
-    assert_int_equal(step().kind, STEP_RECLAIM);
+    assert_int_equal(step().kind, NEXT_RECLAIM);
     assert_string_equal(step().text,
                         "reclaim ORDERS: ORDERS cannot fail back before it has its name again");
     world.version = "2.9.10";
     pass(2);
-    assert_int_equal(step().kind, STEP_WATCH);
+    assert_int_equal(step().kind, NEXT_WATCH);
     assert_non_null(strstr(step().text, "ORDERS cannot fail back"));
 }
 
@@ -100,7 +100,7 @@ static void after_the_return_both_reclaim_and_failback_are_offered(void **state)
 {
     (void)state;
     fail_over_and_return();
-    assert_int_equal(step().kind, STEP_RECONCILE);
+    assert_int_equal(step().kind, NEXT_RECONCILE);
     assert_non_null(strstr(step().text, "reclaim the stream names, or fail back to rg1"));
 }
 
@@ -132,13 +132,13 @@ static void the_tail_mirror_of_a_drained_origin_needs_no_reconcile(void **state)
                                         .subjects = "_HELD.FARSHORE_TAIL_ORDERS.100"};
     reclaim_name(2);
     pass(40);
-    assert_int_equal(step().kind, STEP_RECONCILE);
+    assert_int_equal(step().kind, NEXT_RECONCILE);
     streams[MIRROR].more =
         ",\"metadata\":{\"farshore.home\":\"{\\\"cluster\\\":\\\"rg1\\\"}\",\"farshore.tail\":"
         "\"{\\\"after_seq\\\":100,\\\"drained\\\":true,\\\"reconciled\\\":true,\\\"imported\\\":"
         "true}\"}";
     pass(2);
-    assert_int_equal(step().kind, STEP_FAILBACK);
+    assert_int_equal(step().kind, NEXT_FAILBACK);
 }
 
 static void with_names_kept_the_return_leads_to_reconcile_and_failback(void **state)
@@ -153,11 +153,11 @@ static void with_names_kept_the_return_leads_to_reconcile_and_failback(void **st
                                         .subjects = "_HELD.FARSHORE_TAIL_ORDERS.100"};
     start_rg1();
     pass(40);
-    assert_int_equal(step().kind, STEP_RECONCILE);
+    assert_int_equal(step().kind, NEXT_RECONCILE);
     assert_string_equal(step().text, "reconcile rg1, then fail back or demote it: ORDERS may lack "
                                      "messages that only rg1 has");
     post_run("reconcile", ACT_DONE, steps);
-    assert_int_equal(step().kind, STEP_FAILBACK);
+    assert_int_equal(step().kind, NEXT_FAILBACK);
     streams[ORIGIN].servers = 0;
     pass(4);
     assert_string_equal(step().text,
@@ -166,13 +166,13 @@ static void with_names_kept_the_return_leads_to_reconcile_and_failback(void **st
     pass(10);
     assert_string_equal(step().verb, "demote");
     post_run("demote", ACT_RUNNING, steps);
-    assert_int_equal(step().kind, STEP_WAIT);
+    assert_int_equal(step().kind, NEXT_WAIT);
     streams[MIRROR].servers = RG1;
     streams[MIRROR].leader = 1;
     pass(2);
     post_run("demote", ACT_DONE, steps);
     pass(10);
-    assert_int_equal(step().kind, STEP_NOTHING);
+    assert_int_equal(step().kind, NEXT_NOTHING);
     assert_int_equal(moved_of(0).displaced, 0);
 }
 

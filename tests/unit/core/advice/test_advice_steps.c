@@ -367,7 +367,7 @@ static void quorum_unknown(struct situation *now)
 struct row {
     const char *name;
     void (*change)(struct situation *now);
-    enum step_kind kind;
+    enum next_kind kind;
     enum severity severity;
     const char *text, *cost;
 };
@@ -375,148 +375,148 @@ struct row {
 #define ROW(change) #change, change
 
 static const struct row rows[] = {
-    {ROW(well), STEP_NOTHING, SEV_OK, "nothing to do", ""},
-    {ROW(blind), STEP_RECONNECT, SEV_UNKNOWN,
+    {ROW(well), NEXT_NOTHING, SEV_OK, "nothing to do", ""},
+    {ROW(blind), NEXT_RECONNECT, SEV_UNKNOWN,
      "fix this machine's network: my connection is down, so no region can be checked",
      "meanwhile, run farshore on another machine"},
-    {ROW(deaf), STEP_RECONNECT, SEV_UNKNOWN,
+    {ROW(deaf), NEXT_RECONNECT, SEV_UNKNOWN,
      "check this machine's route to NATS: no region responds, but a control probe does",
      "meanwhile, run farshore on another machine"},
-    {ROW(peer_is_silent), STEP_WATCH, SEV_WARN,
+    {ROW(peer_is_silent), NEXT_WATCH, SEV_WARN,
      "repair the servers that do not respond to the meta leader: 1 of 7",
      "until then the quorum may not survive the loss of a region"},
 
-    {ROW(nothing_known), STEP_WAIT, SEV_UNKNOWN, "wait: no region is known yet", ""},
-    {ROW(suspect), STEP_WAIT, SEV_WARN,
+    {ROW(nothing_known), NEXT_WAIT, SEV_UNKNOWN, "wait: no region is known yet", ""},
+    {ROW(suspect), NEXT_WAIT, SEV_WARN,
      "wait 43s, and meanwhile arm and read the plan: rg1 will be declared DOWN unless it responds",
      ""},
-    {ROW(suspect_without_hold), STEP_WAIT, SEV_WARN,
+    {ROW(suspect_without_hold), NEXT_WAIT, SEV_WARN,
      "wait: rg1 does not respond, but too few signals confirm an outage", ""},
-    {ROW(suspect_cut_off_before), STEP_WAIT, SEV_WARN,
+    {ROW(suspect_cut_off_before), NEXT_WAIT, SEV_WARN,
      "check rg1 from another network: the region was cut off while up, and is now unreachable from "
      "here too",
      "the region may still accept writes: a failover now could cause split brain"},
-    {ROW(partition), STEP_REPAIR_LINK, SEV_CRIT,
+    {ROW(partition), NEXT_REPAIR_LINK, SEV_CRIT,
      "repair the gateways of rg1, and do not fail over: the region is up, but cut off from the "
      "others",
      "a failover now would cause split brain; unreplicated messages grow by 320/s"},
-    {ROW(unreachable_from_here), STEP_RECONNECT, SEV_CRIT,
+    {ROW(unreachable_from_here), NEXT_RECONNECT, SEV_CRIT,
      "reconnect to rg1, or check from another machine: the other regions still reach it",
      "a failover now would cause split brain"},
-    {ROW(flapping), STEP_WAIT, SEV_WARN,
+    {ROW(flapping), NEXT_WAIT, SEV_WARN,
      "wait until rg1 is stable: the region keeps failing and recovering", ""},
-    {ROW(down_and_open), STEP_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
+    {ROW(down_and_open), NEXT_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
      "a failover would lose 1,204-1,814 messages (+320/s); a fence only blocks writes to rg1, and "
      "can be undone"},
-    {ROW(down_and_uncertain), STEP_PROMOTE, SEV_CRIT,
+    {ROW(down_and_uncertain), NEXT_PROMOTE, SEV_CRIT,
      "fail over to rg2: the failover fences rg1, then promotes 2 mirrors",
      "a failover would lose 1,204-1,814 messages"},
-    {ROW(down_and_closed), STEP_PROMOTE, SEV_CRIT,
+    {ROW(down_and_closed), NEXT_PROMOTE, SEV_CRIT,
      "fail over to rg2: the failover fences rg1, then promotes 2 mirrors",
      "a failover would lose 1,204-1,814 messages"},
-    {ROW(down_in_mid_move), STEP_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
+    {ROW(down_in_mid_move), NEXT_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
      "a failover would lose an unknown number of messages on 2 of 2 mirrors; a fence only blocks "
      "writes to rg1, and can be undone"},
-    {ROW(resume_stopped_at_leaderless_mirror), STEP_WATCH, SEV_CRIT,
+    {ROW(resume_stopped_at_leaderless_mirror), NEXT_WATCH, SEV_CRIT,
      "check the server logs for mirror A_MIRROR: it has no leader",
      "until then it copies nothing; if this lasts, run `nats stream rm A_MIRROR`, then `farshore "
      "setup --mirrors`"},
-    {ROW(down_and_old), STEP_PROMOTE, SEV_CRIT,
+    {ROW(down_and_old), NEXT_PROMOTE, SEV_CRIT,
      "fail over to rg2, or fence only: the failover fences rg1, then promotes 2 mirrors",
      "a failover would lose 1,204-1,814 messages (+320/s)"},
-    {ROW(down_one_mirror), STEP_PROMOTE, SEV_CRIT,
+    {ROW(down_one_mirror), NEXT_PROMOTE, SEV_CRIT,
      "fail over to rg2, or fence only: the failover fences rg1, then promotes 1 mirror",
      "a failover would lose 0-1 messages"},
-    {ROW(down_and_partly_unknown), STEP_PROMOTE, SEV_CRIT,
+    {ROW(down_and_partly_unknown), NEXT_PROMOTE, SEV_CRIT,
      "fail over to rg2, or fence only: the failover fences rg1, then promotes 3 mirrors",
      "a failover would lose 1,204-1,814 messages, plus an unknown number on 1 of 3 mirrors"},
-    {ROW(down_never_seen), STEP_WATCH, SEV_CRIT,
+    {ROW(down_never_seen), NEXT_WATCH, SEV_CRIT,
      "check the loss on a console that was running before rg1 went down: this one never saw its "
      "streams",
      "a failover would lose an unknown number of messages on 2 of 2 mirrors"},
-    {ROW(down_versions_unknown), STEP_WATCH, SEV_CRIT,
+    {ROW(down_versions_unknown), NEXT_WATCH, SEV_CRIT,
      "run `farshore plan failover` to see whether rg1 can still be fenced: its servers or the "
      "server versions are unknown",
      ""},
-    {ROW(down_in_three_and_three), STEP_RESCUE, SEV_CRIT,
+    {ROW(down_in_three_and_three), NEXT_RESCUE, SEV_CRIT,
      "fail over to rg2: the failover first restores the JetStream quorum",
      "a failover would lose 1,204-1,814 messages; never fail over during a partition"},
-    {ROW(down_in_three_and_three_without_configs), STEP_RESCUE, SEV_CRIT,
+    {ROW(down_in_three_and_three_without_configs), NEXT_RESCUE, SEV_CRIT,
      "rescue the JetStream quorum, then fail over from rg1: 3 of 6 peers up, 4 needed",
      "servers refuse a rescue until the old leader times out, about 17s; never rescue during a "
      "partition"},
-    {ROW(down_without_rescue), STEP_WATCH, SEV_CRIT,
+    {ROW(down_without_rescue), NEXT_WATCH, SEV_CRIT,
      "restore JetStream servers: the meta group has no quorum, 3 of 6 peers up, 4 needed",
      "no fence or failover is possible; a rescue needs nats-server 2.15"},
-    {ROW(down_rescue_unknown), STEP_WATCH, SEV_CRIT,
+    {ROW(down_rescue_unknown), NEXT_WATCH, SEV_CRIT,
      "restore JetStream servers: the meta group has no quorum, 3 of 6 peers up, 4 needed",
      "until then no stream can be created, changed or failed over"},
-    {ROW(down_between_leaders), STEP_WAIT, SEV_CRIT,
+    {ROW(down_between_leaders), NEXT_WAIT, SEV_CRIT,
      "wait for a JetStream meta leader: the quorum is still unknown", ""},
-    {ROW(both_down), STEP_WATCH, SEV_CRIT, "repair rg2: no other region can take over from rg1",
+    {ROW(both_down), NEXT_WATCH, SEV_CRIT, "repair rg2: no other region can take over from rg1",
      ""},
-    {ROW(down_and_standby_suspect), STEP_WAIT, SEV_WARN,
+    {ROW(down_and_standby_suspect), NEXT_WAIT, SEV_WARN,
      "wait 5s: rg2 will be declared DOWN unless it responds", ""},
-    {ROW(down_and_arbiter_unreachable), STEP_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
+    {ROW(down_and_arbiter_unreachable), NEXT_FENCE, SEV_CRIT, "fail over to rg2, or fence only",
      "a failover would lose 1,204-1,814 messages; a fence only blocks writes to rg1, and can be "
      "undone"},
-    {ROW(bare), STEP_WATCH, SEV_WARN,
+    {ROW(bare), NEXT_WATCH, SEV_WARN,
      "create a mirror of ORDERS and 2 more in rg2: a failover from rg1 would lose all their "
      "messages",
      "run `farshore setup --mirrors`, or list streams that may be lost under "
      "objectives.accept_loss"},
-    {ROW(promoted), STEP_WATCH, SEV_WARN, "repair rg1: 0/3 servers respond", ""},
-    {ROW(standby_down), STEP_WATCH, SEV_WARN, "repair rg2: 0/3 servers respond",
+    {ROW(promoted), NEXT_WATCH, SEV_WARN, "repair rg1: 0/3 servers respond", ""},
+    {ROW(standby_down), NEXT_WATCH, SEV_WARN, "repair rg2: 0/3 servers respond",
      "until then a failover to this region may not be possible"},
-    {ROW(one_node_down), STEP_WATCH, SEV_WARN, "repair rg1: 2/3 servers respond", ""},
-    {ROW(quorum_lost_alone), STEP_WATCH, SEV_CRIT,
+    {ROW(one_node_down), NEXT_WATCH, SEV_WARN, "repair rg1: 2/3 servers respond", ""},
+    {ROW(quorum_lost_alone), NEXT_WATCH, SEV_CRIT,
      "restore JetStream servers: the meta group has no quorum, 3 of 7 peers up, 4 needed",
      "until then no stream can be created, changed or failed over"},
-    {ROW(standby_disk_full), STEP_RESTART, SEV_CRIT,
+    {ROW(standby_disk_full), NEXT_RESTART, SEV_CRIT,
      "free disk space on rg2-n1 and 2 more, then restart NATS there: JetStream is disabled",
      "until then the mirrors there copy nothing, and no failover is possible"},
-    {ROW(down_and_standby_disk_full), STEP_WATCH, SEV_CRIT,
+    {ROW(down_and_standby_disk_full), NEXT_WATCH, SEV_CRIT,
      "repair rg2 (JetStream is disabled there): no other region can take over from rg1", ""},
-    {ROW(keeper), STEP_RESTART, SEV_WARN,
+    {ROW(keeper), NEXT_RESTART, SEV_WARN,
      "restart rg1-n2, and no other server: it still has the old subjects of AGENTESE",
      "its peers keep serving; without a restart it accepts writes on the old subjects once it is "
      "leader"},
-    {ROW(keeper_and_one_node_down), STEP_WATCH, SEV_WARN, "repair rg1: 1/3 servers respond", ""},
-    {ROW(stood_still), STEP_WAIT, SEV_UNKNOWN,
+    {ROW(keeper_and_one_node_down), NEXT_WATCH, SEV_WARN, "repair rg1: 1/3 servers respond", ""},
+    {ROW(stood_still), NEXT_WAIT, SEV_UNKNOWN,
      "wait: this process was suspended, and is polling all regions again", ""},
-    {ROW(down_and_standby_weak), STEP_WATCH, SEV_CRIT,
+    {ROW(down_and_standby_weak), NEXT_WATCH, SEV_CRIT,
      "repair rg2 (too few of its servers respond): no other region can take over from rg1", ""},
-    {ROW(down_and_never_configured), STEP_WATCH, SEV_CRIT,
+    {ROW(down_and_never_configured), NEXT_WATCH, SEV_CRIT,
      "find the config of AGENTESE and 1 more: a fence needs it, and this process never saw it",
      "`farshore plan failover` gets the config from the meta leader"},
-    {ROW(link_cut), STEP_REPAIR_LINK, SEV_WARN,
+    {ROW(link_cut), NEXT_REPAIR_LINK, SEV_WARN,
      "repair the gateway between rg1 and rg2: 2 mirrors are stalled",
      "a failover now would lose 1,204-1,814 messages (+320/s)"},
-    {ROW(clearing), STEP_WAIT, SEV_WARN, "wait 7s: rg1 is back, and will be OK if it stays healthy",
+    {ROW(clearing), NEXT_WAIT, SEV_WARN, "wait 7s: rg1 is back, and will be OK if it stays healthy",
      ""},
-    {ROW(link_quiet), STEP_REPAIR_LINK, SEV_WARN,
+    {ROW(link_quiet), NEXT_REPAIR_LINK, SEV_WARN,
      "repair the gateway between rg1 and rg2: 2 mirrors are stalled",
      "a failover now would lose 1,204-1,814 messages"},
-    {ROW(stalled), STEP_WATCH, SEV_WARN,
+    {ROW(stalled), NEXT_WATCH, SEV_WARN,
      "check mirror AGENTESE_MIRROR: stalled; see its server's log",
      "a failover now would lose 1,204-1,814 messages"},
-    {ROW(asleep_beside_a_dead_server), STEP_WATCH, SEV_WARN, "repair rg1: 2/3 servers respond", ""},
-    {ROW(asleep), STEP_NUDGE, SEV_WARN,
+    {ROW(asleep_beside_a_dead_server), NEXT_WATCH, SEV_WARN, "repair rg1: 2/3 servers respond", ""},
+    {ROW(asleep), NEXT_NUDGE, SEV_WARN,
      "reconnect mirror AGENTESE_MIRROR and 1 more with `farshore plan nudge`: the origin is back, "
      "but the mirror is in back-off",
      "or wait: a mirror retries by itself within about a minute"},
-    {ROW(mirror_deleted), STEP_WATCH, SEV_WARN,
+    {ROW(mirror_deleted), NEXT_WATCH, SEV_WARN,
      "check mirror AGENTESE_MIRROR: deleted: its servers no longer list it", ""},
-    {ROW(not_judged), STEP_WAIT, SEV_UNKNOWN, "wait: rg2 has not responded yet: connection refused",
+    {ROW(not_judged), NEXT_WAIT, SEV_UNKNOWN, "wait: rg2 has not responded yet: connection refused",
      "if this lasts, check the region's nats.urls or context"},
-    {ROW(quorum_unknown), STEP_WAIT, SEV_UNKNOWN, "wait: the meta group's leader is not known yet",
+    {ROW(quorum_unknown), NEXT_WAIT, SEV_UNKNOWN, "wait: the meta group's leader is not known yet",
      ""},
-    {ROW(leader_in_primary), STEP_MOVE_LEADER, SEV_INFO,
+    {ROW(leader_in_primary), NEXT_MOVE_LEADER, SEV_INFO,
      "move the meta leader out of rg1: losing the primary would also force an election",
      "the move (`farshore plan leader`) pauses JetStream changes for under 1s, and saves about 5s "
      "in an "
      "outage"},
-    {ROW(leader_in_primary_without_arbiter), STEP_NOTHING, SEV_OK, "nothing to do", ""},
+    {ROW(leader_in_primary_without_arbiter), NEXT_NOTHING, SEV_OK, "nothing to do", ""},
 };
 
 static void each_situation_has_its_step(void **state)
@@ -524,13 +524,13 @@ static void each_situation_has_its_step(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct situation now;
-        struct step_view step;
+        struct next_view step;
         steps_make_well(&now);
         rows[i].change(&now);
         next_step(&now, &step);
         if (step.kind != rows[i].kind || step.severity != rows[i].severity ||
             strcmp(step.text, rows[i].text) != 0 || strcmp(step.cost, rows[i].cost) != 0) {
-            fail_msg("%s: %s, \"%s\", \"%s\"", rows[i].name, name_of(&names_step_kind, step.kind),
+            fail_msg("%s: %s, \"%s\", \"%s\"", rows[i].name, name_of(&names_next_kind, step.kind),
                      step.text, step.cost);
         }
         assert_true(strlen(step.text) < ADVICE_BYTES - 1 && strlen(step.cost) < ADVICE_BYTES - 1);
@@ -540,7 +540,7 @@ static void each_situation_has_its_step(void **state)
 static void a_step_names_its_region_and_its_countdown(void **state)
 {
     struct situation now;
-    struct step_view step;
+    struct next_view step;
     (void)state;
     steps_make_well(&now);
     down_and_open(&now);

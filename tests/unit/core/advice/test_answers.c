@@ -14,8 +14,8 @@
 static const char *command(void)
 {
     static char text[ADVICE_BYTES];
-    const struct step_view view = step();
-    step_command(&view, text);
+    const struct next_view view = step();
+    next_command(&view, text);
     return text;
 }
 

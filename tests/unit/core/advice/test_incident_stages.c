@@ -97,7 +97,7 @@ static void each_stage_gets_its_time(void **state)
     assert_after(STAGE_FAILED_OVER, 92);
     bring_rg1_back();
     assert_string_equal(line(), "detected T,failover T,apps unknown,return T,[failback]");
-    assert_int_equal(step().kind, STEP_FAILBACK); /* no gate or tail mirror has messages */
+    assert_int_equal(step().kind, NEXT_FAILBACK); /* no gate or tail mirror has messages */
     pass(1);
     post_run("reconcile", ACT_DONE, no_steps);
     pass(2);
@@ -125,13 +125,13 @@ static void a_later_run_does_not_undo_the_reconcile(void **state)
                                         .subjects = "_HELD.FARSHORE_TAIL_ORDERS.100"};
     start_rg1();
     pass(40);
-    assert_int_equal(step().kind, STEP_RECONCILE);
+    assert_int_equal(step().kind, NEXT_RECONCILE);
     assert_int_equal(incident().current, STAGE_RECONCILED);
     post_run("reconcile", ACT_DONE, no_steps);
     pass(2);
     post_run("nudge", ACT_DONE, no_steps);
     pass(2);
-    assert_int_equal(step().kind, STEP_FAILBACK);
+    assert_int_equal(step().kind, NEXT_FAILBACK);
 }
 
 static void a_stage_is_running_with_its_run_and_done_within_a_tick(void **state)
@@ -477,7 +477,7 @@ static void a_reconcile_that_has_not_read_every_replica_is_asked_for_again(void 
     assert_non_null(strstr(step().cost, "--waive G48"));
     reconcile_to(AT_HOME(",\\\"imported\\\":true,\\\"lost_at_least\\\":1"));
     assert_int_equal(incident().stages[STAGE_RECONCILED].state, STAGE_PARTIAL);
-    assert_int_equal(step().kind, STEP_FAILBACK);
+    assert_int_equal(step().kind, NEXT_FAILBACK);
     reconcile_to(AT_HOME(",\\\"imported\\\":true"));
     assert_non_null(strstr(line(), "reconcile T"));
 }
@@ -532,7 +532,7 @@ static void a_waived_import_ends_the_advice_and_can_follow_later(void **state)
     streams[MIRROR].more = ",\"metadata\":{" RECORD("unrecovered", "");
     demote();
     assert_non_null(strstr(line(), "reconcile PARTLY,demote T"));
-    assert_int_not_equal(step().kind, STEP_RECONCILE);
+    assert_int_not_equal(step().kind, NEXT_RECONCILE);
     reconcile_to(",\"metadata\":{" RECORD("unrecovered", ",\\\"imported\\\":true"));
     assert_non_null(strstr(line(), "reconcile T,demote T"));
 }

@@ -13,9 +13,9 @@
 #define WORK_QUEUE ",\"retention\":\"workqueue\""
 
 /* As a session does after a tick. */
-static struct step_view checked_step(void)
+static struct next_view checked_step(void)
 {
-    struct step_view chosen;
+    struct next_view chosen;
     struct preview preview;
     preview_choose(world.model, &chosen);
     preview_make(world.model, &chosen, (struct accept_list){0}, alloc_heap(), &preview);
@@ -24,10 +24,10 @@ static struct step_view checked_step(void)
     return step();
 }
 
-static void expect_command(struct step_view view, const char *expected)
+static void expect_command(struct next_view view, const char *expected)
 {
     char command[ADVICE_BYTES];
-    step_command(&view, command);
+    next_command(&view, command);
     if (strcmp(command, expected) != 0) {
         fail_msg("\"%s\" instead of \"%s\": %s; %s", command, expected, view.text, view.cost);
     }
@@ -74,7 +74,7 @@ static void the_region_to_upgrade_is_named_before_a_failback(void **state)
     keep_names();
     world.versions[0] = world.versions[1] = world.versions[2] = "2.12.15";
     fail_over_and_return();
-    struct step_view view = checked_step();
+    struct next_view view = checked_step();
     expect_command(view, "");
     CONTAINS(view.text, "failback cannot run: upgrade rg1 to nats-server 2.15");
     CONTAINS(view.text, "(G70)");
@@ -91,9 +91,9 @@ static void a_guard_that_stops_the_failover_is_named_with_its_remedy(void **stat
     pass(2);
     kill_rg1();
     expect_command(step(), "plan failover"); /* as in a recording without previews */
-    struct step_view view = checked_step();
+    struct next_view view = checked_step();
     expect_command(view, "");
-    assert_int_equal(view.kind, STEP_WATCH);
+    assert_int_equal(view.kind, NEXT_WATCH);
     assert_int_equal(view.severity, SEV_CRIT);
     CONTAINS(view.text, "failover cannot run: ORDERS");
     CONTAINS(view.text, "use --recipe sources");
@@ -118,9 +118,9 @@ static void the_rescue_is_named_if_the_failover_that_begins_with_it_cannot_run(v
     expect_command(step(), "plan failover");
     for (int check = 0; check < 2; check++) { /* the advice does not alternate */
         pass(5);
-        struct step_view view = checked_step();
+        struct next_view view = checked_step();
         expect_command(view, "plan rescue");
-        assert_int_equal(view.kind, STEP_RESCUE);
+        assert_int_equal(view.kind, NEXT_RESCUE);
         CONTAINS(view.cost, "(G7)");
     }
 }
@@ -159,7 +159,7 @@ static void a_failback_that_cannot_run_gives_way_to_a_demote(void **state)
                                        .seq = 200,
                                        .origin = "ORDERS"};
     pass(5);
-    struct step_view view = checked_step();
+    struct next_view view = checked_step();
     expect_command(view, "plan demote");
     CONTAINS(view.text, "failback cannot run");
     CONTAINS(view.cost, "AUDIT");
@@ -210,9 +210,9 @@ static void no_nudge_is_named_for_a_mirror_with_one_replica(void **state)
                                               .replicas = 1,
                                               .raw = "{\"num_replicas\":1}"}};
     world_post(&world, &event);
-    struct step_view view = step();
+    struct next_view view = step();
     expect_command(view, "");
-    assert_int_equal(view.kind, STEP_WAIT);
+    assert_int_equal(view.kind, NEXT_WAIT);
     CONTAINS(view.text, "wait for mirror ORDERS_MIRROR to reconnect");
 }
 

@@ -19,7 +19,7 @@ static const char *const no_steps[] = {NULL};
 
 static struct outage_view outage(void)
 {
-    struct step_view next;
+    struct next_view next;
     struct alarms_view all;
     struct outage_view view;
     view_situation(world.model, &next, &all, &view);
@@ -252,7 +252,7 @@ static void record_removal(int64_t at_ns)
 
 static void expect_next(const char *start, int64_t left_ns)
 {
-    struct step_view next;
+    struct next_view next;
     struct alarms_view all;
     struct outage_view view;
     view_situation(world.model, &next, &all, &view);

@@ -19,8 +19,8 @@ static struct ways_view ways(void)
 static const char *command(void)
 {
     static char text[ADVICE_BYTES];
-    const struct step_view next = step();
-    step_command(&next, text);
+    const struct next_view next = step();
+    next_command(&next, text);
     return text;
 }
 
@@ -40,7 +40,7 @@ static void a_slow_leader_is_relieved_however_the_verdict_changes(void **state)
         assert_string_equal(command(), "plan relieve rg1-n1");
         pass_slowly(4);
     }
-    assert_int_equal(step().kind, STEP_RELIEVE);
+    assert_int_equal(step().kind, NEXT_RELIEVE);
     assert_string_equal(ways().obstacles[WAY_FLIP], "the streams would stay in rg1");
     assert_non_null(strstr(ways().obstacles[WAY_FAILOVER], "only a dead region"));
 }
@@ -119,7 +119,7 @@ static void with_a_majority_of_servers_the_repair_comes_first(void **state)
     lose_two_servers(0);
     world.is_alive[1] = true;
     pass(25);
-    assert_int_equal(step().kind, STEP_WATCH);
+    assert_int_equal(step().kind, NEXT_WATCH);
     assert_string_equal(step().text, "Start rg1-n3");
     assert_non_null(strstr(step().cost, "if that takes too long, evacuate to rg2"));
     assert_string_equal(command(), "");

@@ -56,8 +56,8 @@ static void a_set_of_several_regions_is_mixed_and_an_unknown_address_foreign(voi
     leads(DNS_MIXED, "none", SEV_WARN);
     zone(NS1, "203.0.113.1");
     leads(DNS_FOREIGN, "none", SEV_WARN);
-    struct step_view step;
-    view_step(world.model, &step);
+    struct next_view step;
+    view_next(world.model, &step);
     assert_string_equal(
         step.text,
         "flip DNS to rg1: api.example.org points to 203.0.113.1, which belongs to no region");

@@ -125,13 +125,13 @@ static void no_flip_is_advised_while_a_stream_there_is_a_mirror(void **state)
         list(i, PARKED);
     }
     (void)severity_at(IN_RG1);
-    assert_int_equal(step().kind, STEP_FLIP);
+    assert_int_equal(step().kind, NEXT_FLIP);
     struct event event = world_stream("APP", "ORDERS_MIRROR", 3, 100);
     world_post(&world, &event);
     event = world_mirror("APP", "ORDERS_MIRROR", "ORDERS", 100 * WORLD_MS);
     world_post(&world, &event);
     (void)severity_at(IN_RG1);
-    assert_int_not_equal(step().kind, STEP_FLIP);
+    assert_int_not_equal(step().kind, NEXT_FLIP);
     (void)severity_at("203.0.113.9");
     assert_string_equal(step().text, "do not flip DNS to rg2 yet: ORDERS_MIRROR is still a mirror "
                                      "there, and accepts no writes");
@@ -166,14 +166,14 @@ static void no_flip_is_advised_when_health_checks_moved_the_clients(void **state
     assert_int_equal(severity_at(IN_RG2), SEV_CRIT);
     assert_string_equal(record().failover, "the SECONDARY failover record answers: c1 fails");
     assert_string_equal(record().note, "");
-    assert_int_equal(step().kind, STEP_WATCH);
+    assert_int_equal(step().kind, NEXT_WATCH);
     assert_non_null(strstr(step().text, "repair the DNS health check of rg1"));
     view_dns_alarm(world.model, &alarm);
     assert_int_equal(alarm.is_raised, TRI_YES);
     assert_string_equal(alarm.region, "rg2");
     assert_string_equal(alarm.home, "rg1");
     put_api(IN_RG2, (struct dns_pair){IN_RG2, IN_RG2, NULL, DNS_PAIR_PINNED}, false);
-    assert_int_equal(step().kind, STEP_FLIP);
+    assert_int_equal(step().kind, NEXT_FLIP);
     assert_int_equal(step().severity, SEV_CRIT);
 }
 
@@ -208,7 +208,7 @@ static void a_flip_is_advised_while_only_a_failing_check_keeps_clients_in_the_st
                         "flip DNS to rg2: only a failing health check keeps api.example.org there");
     put_api(IN_RG2, (struct dns_pair){IN_RG2, IN_RG2, NULL, DNS_PAIR_PINNED}, false);
     assert_int_equal(severity_at(IN_RG2), SEV_OK);
-    assert_int_not_equal(step().kind, STEP_FLIP);
+    assert_int_not_equal(step().kind, NEXT_FLIP);
 }
 
 static void health_checks_show_where_a_private_zone_points(void **state)
@@ -398,9 +398,9 @@ static enum severity endpoint_severity(void)
     return found != NULL ? found->severity : SEV_OK;
 }
 
-static void expect_step(enum step_kind kind, enum severity severity, const char *part)
+static void expect_step(enum next_kind kind, enum severity severity, const char *part)
 {
-    const struct step_view next = step();
+    const struct next_view next = step();
     if (next.kind != kind || next.severity != severity || strstr(next.text, part) == NULL) {
         fail_msg("NEXT is \"%s\" with severity %d, and not \"%s\"", next.text, next.severity, part);
     }
@@ -412,18 +412,18 @@ static void a_failing_endpoint_is_left_by_a_flip_and_returned_to_once_it_is_calm
     add_probe("rg1", IN_RG1);
     add_probe("rg2", IN_RG2);
     play(20, (struct day){IN_RG1, PROBE_HTTP5XX, PROBE_OK, WRITE_TAKEN});
-    expect_step(STEP_FLIP, SEV_CRIT, "flip DNS to rg2: the endpoint of rg1 fails");
+    expect_step(NEXT_FLIP, SEV_CRIT, "flip DNS to rg2: the endpoint of rg1 fails");
     assert_int_equal(endpoint_severity(), SEV_CRIT);
     play(20, (struct day){IN_RG2, PROBE_HTTP5XX, PROBE_OK, WRITE_TAKEN});
-    expect_step(STEP_WATCH, SEV_WARN, "repair the endpoint of rg1");
+    expect_step(NEXT_WATCH, SEV_WARN, "repair the endpoint of rg1");
     assert_int_equal(endpoint_severity(), SEV_WARN);
     assert_int_equal(record().severity, SEV_WARN);
     play(2, (struct day){IN_RG2, PROBE_OK, PROBE_OK, WRITE_TAKEN});
-    expect_step(STEP_WAIT, SEV_WARN, "has only just recovered");
+    expect_step(NEXT_WAIT, SEV_WARN, "has only just recovered");
     play(200, (struct day){IN_RG2, PROBE_OK, PROBE_OK, WRITE_TAKEN});
-    expect_step(STEP_FLIP, SEV_WARN, "flip DNS to rg1");
+    expect_step(NEXT_FLIP, SEV_WARN, "flip DNS to rg1");
     play(20, (struct day){IN_RG2, PROBE_OK, PROBE_HTTP5XX, WRITE_TAKEN});
-    expect_step(STEP_FLIP, SEV_CRIT, "flip DNS to rg1: the endpoint of rg2 fails");
+    expect_step(NEXT_FLIP, SEV_CRIT, "flip DNS to rg1: the endpoint of rg2 fails");
 }
 
 static void no_flip_is_advised_unless_the_standby_is_known_to_serve(void **state)
@@ -441,7 +441,7 @@ static void no_flip_is_advised_unless_the_standby_is_known_to_serve(void **state
         play(20, days[i]);
         view_flip(world.model, &flip);
         assert_int_not_equal(flip.helps, TRI_YES);
-        assert_int_not_equal(step().kind, STEP_FLIP);
+        assert_int_not_equal(step().kind, NEXT_FLIP);
         assert_int_equal(endpoint_severity(), SEV_CRIT);
     }
 }
@@ -453,10 +453,10 @@ static void no_flip_follows_the_streams_to_a_failing_endpoint(void **state)
     add_probe("rg2", IN_RG2);
     play(20, (struct day){IN_RG2, PROBE_HTTP5XX, PROBE_OK, WRITE_TIMEOUT});
     assert_int_equal(record().has_no_writes, TRI_YES);
-    assert_int_not_equal(step().kind, STEP_FLIP);
+    assert_int_not_equal(step().kind, NEXT_FLIP);
     assert_int_equal(step().severity, SEV_CRIT);
     play(20, (struct day){"203.0.113.9", PROBE_HTTP5XX, PROBE_OK, WRITE_TAKEN});
-    assert_int_not_equal(step().kind, STEP_FLIP);
+    assert_int_not_equal(step().kind, NEXT_FLIP);
 }
 
 /* It would pass as soon as DNS had moved, and so advise the flip back. */
@@ -466,7 +466,7 @@ static void a_probe_that_follows_dns_is_of_no_region(void **state)
     add_probe("rg1", NULL);
     add_probe("rg2", IN_RG2);
     play(20, (struct day){IN_RG1, PROBE_HTTP5XX, PROBE_OK, WRITE_TAKEN});
-    assert_int_not_equal(step().kind, STEP_FLIP);
+    assert_int_not_equal(step().kind, NEXT_FLIP);
 }
 
 /* ---- a colleague's run, of whose steps nothing is known ---- */

@@ -41,7 +41,7 @@ static void no_answer_for_a_wrong_login_is_told_as_such(void **state)
     (void)state;
     struct region_view region;
     struct session_view session;
-    struct step_view step;
+    struct next_view step;
     begin(FAULT, FAULT);
     view_region(world.model, 0, &region);
     assert_int_equal(region.verdict, VERDICT_UNKNOWN);
@@ -49,7 +49,7 @@ static void no_answer_for_a_wrong_login_is_told_as_such(void **state)
     assert_non_null(strstr(region.reason, FAULT));
     view_session(world.model, &session);
     assert_int_equal(session.own_link, VERDICT_UNKNOWN); /* not our link's fault */
-    view_step(world.model, &step);
+    view_next(world.model, &step);
     assert_non_null(strstr(step.text, "login"));
     assert_non_null(strstr(step.text, "rg1"));
     assert_string_equal(step.region, "rg1");
@@ -80,7 +80,7 @@ static void one_wrong_login_does_not_blind_the_others(void **state)
 static void a_refused_password_is_the_next_step(void **state)
 {
     (void)state;
-    struct step_view step;
+    struct next_view step;
     world_begin(&world, 7);
     world.is_deaf[0] = true;
     struct event event = {.type = EVT_CONN};
@@ -88,20 +88,20 @@ static void a_refused_password_is_the_next_step(void **state)
         .region = "rg1", .state = CONN_CONNECTING, .reason = "Authorization Violation"};
     world_post(&world, &event);
     world_seconds(&world, 12);
-    view_step(world.model, &step);
-    assert_int_equal(step.kind, STEP_RECONNECT);
+    view_next(world.model, &step);
+    assert_int_equal(step.kind, NEXT_RECONNECT);
     assert_string_equal(step.text, "fix nats.view of rg1: Authorization Violation");
     event.u.conn.reason = "auth";
     world_post(&world, &event);
-    view_step(world.model, &step);
-    assert_int_not_equal(step.kind, STEP_RECONNECT);
+    view_next(world.model, &step);
+    assert_int_not_equal(step.kind, NEXT_RECONNECT);
     world_end(&world);
 }
 
 static void expect_refusal(const char *reason, const char *advice)
 {
     struct session_view session;
-    struct step_view step;
+    struct next_view step;
     begin(NULL, NULL);
     world.is_deaf[0] = world.is_deaf[1] = true;
     world_conn(&world, "rg1", CONN_LOST);
@@ -110,7 +110,7 @@ static void expect_refusal(const char *reason, const char *advice)
     world_post(&world, &event);
     world_seconds(&world, 12);
     view_session(world.model, &session);
-    view_step(world.model, &step);
+    view_next(world.model, &step);
     assert_int_equal(session.own_link == VERDICT_BLIND,
                      login_refusal_of(reason) == LOGIN_NOT_REFUSED);
     if (strncmp(step.text, advice, strlen(advice)) != 0) {
@@ -134,7 +134,7 @@ static void a_process_that_every_region_refuses_is_blind(void **state)
 {
     (void)state;
     struct session_view session;
-    struct step_view step;
+    struct next_view step;
     begin(NULL, NULL);
     for (size_t i = 0; i < view_regions(world.model); i++) {
         struct region_view region;
@@ -148,7 +148,7 @@ static void a_process_that_every_region_refuses_is_blind(void **state)
     world_seconds(&world, 12);
     view_session(world.model, &session);
     assert_int_equal(session.own_link, VERDICT_BLIND);
-    view_step(world.model, &step);
+    view_next(world.model, &step);
     assert_non_null(strstr(step.text, "fix nats.view"));
     world_end(&world);
 }

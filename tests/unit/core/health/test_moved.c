@@ -18,7 +18,7 @@ static void the_first_sign_of_life_is_the_alarm(void **state)
     return_rg1();
     assert_int_equal(moved().state, MOVED_UNREPORTED);
     assert_true(world_has_change(&world, "rg1 is back after a failover"));
-    assert_int_equal(step().kind, STEP_WAIT);
+    assert_int_equal(step().kind, NEXT_WAIT);
     assert_int_equal(step().severity, SEV_CRIT);
     assert_string_equal(step().region, "rg1");
 }
@@ -55,7 +55,7 @@ static void each_server_speaks_for_itself(void **state)
     list_all(PARKED, OWN, NULL);
     assert_int_equal(moved().state, MOVED_SPLIT);
     assert_string_equal(moved().server, "rg1-n2");
-    assert_int_equal(step().kind, STEP_FENCE);
+    assert_int_equal(step().kind, NEXT_FENCE);
     view_moved_server(world.model, 1, &server);
     assert_int_equal(server.split, 1);
     view_moved_server(world.model, 0, &server);
@@ -88,7 +88,7 @@ static void fenced_and_not_promoted_it_is_to_be_unfenced(void **state)
     world_second(&world);
     list_all(PARKED, PARKED, PARKED);
     assert_int_equal(moved().state, MOVED_UNSERVED);
-    assert_int_equal(step().kind, STEP_UNFENCE);
+    assert_int_equal(step().kind, NEXT_UNFENCE);
     assert_int_equal(step().severity, SEV_CRIT);
     struct event stopped = {.type = EVT_RUN,
                             .u.run = {.run = "20261123T031244Z-switchover-9f3a",
@@ -121,13 +121,13 @@ static void what_a_run_is_about_is_no_other_advice(void **state)
     world_seconds(&world, 13);
     list_all(PARKED, PARKED, PARKED);
     assert_int_equal(moved().state, MOVED_UNSERVED); /* nobody hears of it any more */
-    assert_int_equal(step().kind, STEP_WAIT);
+    assert_int_equal(step().kind, NEXT_WAIT);
     assert_int_equal(step().severity, SEV_INFO);
     assert_string_equal(step().text, "wait: a run is in progress, ana: failback 0/31");
     promote();
     list_all(PARKED, PARKED, PARKED);
     assert_int_equal(moved().state, MOVED_FENCED);
-    assert_int_equal(step().kind, STEP_WAIT);
+    assert_int_equal(step().kind, NEXT_WAIT);
     run.u.run.state = ACT_STOPPED;
     world_post(&world, &run);
     assert_string_equal(step().run, "20261123T031244Z-failback-1c2d");
@@ -225,7 +225,7 @@ static void the_successor_that_dies_is_the_first_thing_to_repair(void **state)
     world_second(&world);
     list_all(PARKED, PARKED, PARKED);
     world_seconds(&world, 30);
-    assert_int_equal(step().kind, STEP_RECONCILE);
+    assert_int_equal(step().kind, NEXT_RECONCILE);
     for (unsigned i = 3; i < 6; i++) {
         world.is_alive[i] = false;
     }

@@ -308,7 +308,7 @@ static void clients_of_a_fenced_stream_are_an_alarm_while_they_wait(void **state
     assert_true(world_has_change(
         &world, "clients wait on consumer old of the fenced stream ORDERS in rg1"));
     assert_string_equal(alarms().first[ALARM_WAITING].consumer, "old");
-    assert_int_equal(step().kind, STEP_RECLAIM);
+    assert_int_equal(step().kind, NEXT_RECLAIM);
     streams[ORIGIN].has_clients = false;
     pass(2);
     assert_int_equal(alarms().all, 0);
@@ -341,8 +341,8 @@ static void post_move(const char *verb, const char *stream)
 static void expect_command(const char *expected)
 {
     char command[ADVICE_BYTES];
-    const struct step_view next = step();
-    step_command(&next, command);
+    const struct next_view next = step();
+    next_command(&next, command);
     assert_string_equal(command, expected);
 }
 
@@ -381,8 +381,8 @@ static void a_stopped_switchover_is_not_resumed_once_its_source_is_dead(void **s
     post_move("switchover", "ORDERS");
     post_run("switchover", ACT_STOPPED, moves_orders);
     kill_rg1();
-    const struct step_view next = step();
-    step_command(&next, command);
+    const struct next_view next = step();
+    next_command(&next, command);
     assert_null(next.run);
     assert_string_equal(command, "plan failover");
 }

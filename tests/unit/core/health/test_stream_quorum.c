@@ -35,8 +35,8 @@ static void assert_has(const char *text, const char *part)
 static const char *command(void)
 {
     static char text[ADVICE_BYTES];
-    const struct step_view next = step();
-    step_command(&next, text);
+    const struct next_view next = step();
+    next_command(&next, text);
     return text;
 }
 

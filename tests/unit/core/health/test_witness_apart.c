@@ -83,12 +83,12 @@ static void a_partition_that_we_lose_sight_of_is_no_death(void **state)
     never_down_for(30);
     assert_int_equal(verdict_of("rg1"), VERDICT_SUSPECT);
     struct verdict_view verdict;
-    struct step_view step;
+    struct next_view step;
     view_verdict(world.model, 0, &verdict);
     assert_non_null(strstr(verdict.change, "the region was cut off while up"));
     assert_non_null(
         strstr(world_region(&world, "rg1").reason, "cut off from the other regions before"));
-    view_step(world.model, &step);
+    view_next(world.model, &step);
     assert_non_null(strstr(step.text, "the region was cut off while up"));
 }
 
@@ -202,10 +202,10 @@ static void observer_keeps_reporting(enum verdict verdict)
 static void a_region_that_the_observer_reaches_is_alive(void **state)
 {
     (void)state;
-    struct step_view step;
+    struct next_view step;
     observer_keeps_reporting(VERDICT_PARTITION);
     assert_non_null(strstr(world_region(&world, "rg1").reason, "reachable from the observer"));
-    view_step(world.model, &step);
+    view_next(world.model, &step);
     assert_non_null(strstr(step.text, "cut off from the others"));
     observer_keeps_reporting(VERDICT_FLAPPING);
 }

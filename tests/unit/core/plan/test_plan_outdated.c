@@ -111,7 +111,7 @@ static void a_config_from_just_before_the_outage_counts_for_ever(void **state)
 static void an_outdated_config_is_not_used(void **state)
 {
     struct plan_pending pending;
-    struct step_view next;
+    struct next_view next;
     (void)state;
     die_after(60);
     make(VERB_FAILOVER, false);
@@ -122,7 +122,7 @@ static void an_outdated_config_is_not_used(void **state)
     assert_non_null(strstr(remedy_of("G7"), "farshore plan offline"));
     make(VERB_OFFLINE, false);
     assert_null(plan->lack);
-    view_step(world.model, &next);
+    view_next(world.model, &next);
     assert_string_equal(next.plan, "failover");
     assert_non_null(strstr(next.text, "how to get the current config"));
 }
@@ -234,11 +234,11 @@ static void a_dead_observer_is_the_next_step_by_day(void **state)
 {
     struct event heartbeat = {.type = EVT_OBSERVER,
                               .u.observer = {.host = "watch1", .age_ns = 40 * NS_PER_S}};
-    struct step_view next;
+    struct next_view next;
     (void)state;
     plan_world_begin("2.15.2", 7);
     world_post(&world, &heartbeat);
-    view_step(world.model, &next);
+    view_next(world.model, &next);
     assert_int_equal(next.severity, SEV_WARN);
     assert_non_null(strstr(next.text, "restart the observer on watch1"));
     world_post(&world, &(struct event){.type = EVT_SETTINGS,
@@ -246,7 +246,7 @@ static void a_dead_observer_is_the_next_step_by_day(void **state)
                                                       .hold_ns = 10 * NS_PER_S,
                                                       .clear_ns = 10 * NS_PER_S,
                                                       .accept_problems = "observer"}});
-    view_step(world.model, &next);
+    view_next(world.model, &next);
     assert_true(next.severity < SEV_WARN);
 }
 

@@ -24,10 +24,10 @@ static void run(const char *id, const char *verb, enum act_state state)
     world_post(&world, &event);
 }
 
-static struct step_view step(void)
+static struct next_view step(void)
 {
-    struct step_view view;
-    view_step(world.model, &view);
+    struct next_view view;
+    view_next(world.model, &view);
     return view;
 }
 
@@ -130,9 +130,9 @@ static void a_fence_that_is_made_is_not_advised_again(void **state)
     (void)state;
     plan_world_begin("2.15.2", 7);
     plan_world_kill(false);
-    assert_int_equal(step().kind, STEP_FENCE);
+    assert_int_equal(step().kind, NEXT_FENCE);
     run("20261123T031244Z-fence-9f3a", "fence", ACT_DONE);
-    assert_int_equal(step().kind, STEP_PROMOTE);
+    assert_int_equal(step().kind, NEXT_PROMOTE);
     assert_string_equal(step().text,
                         "fail over to rg2: rg1 is already fenced; the failover promotes 2 mirrors");
 }

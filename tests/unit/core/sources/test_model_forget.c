@@ -494,9 +494,9 @@ static void a_mirror_whose_servers_have_shut_jetstream_off_is_not_deleted(void *
     assert_int_equal(region.verdict, VERDICT_DEGRADED);
     assert_string_equal(region.reason,
                         "3/3 servers respond; JetStream is DISABLED on rg2-n1, rg2-n2, …");
-    struct step_view step;
-    view_step(world.model, &step);
-    assert_int_equal(step.kind, STEP_RESTART);
+    struct next_view step;
+    view_next(world.model, &step);
+    assert_int_equal(step.kind, NEXT_RESTART);
     seconds_with("ORIGIN", "MIRROR", 2);
     assert_true(world_has_change(&world, "server rg2-n1: JetStream is enabled again"));
     assert_int_equal(world_region(&world, "rg2").verdict, VERDICT_OK);

@@ -888,16 +888,16 @@ static void a_failback_resumes_what_was_paused_earlier_if_a_sync_changes_nothing
 
 static void next_names_what_is_left_paused(void **state)
 {
-    struct step_view step;
+    struct next_view step;
     char command[ADVICE_BYTES];
     (void)state;
     APP("rg1", "shop", .is_paused = true, .sync = "Synced");
-    view_step(world.model, &step);
-    step_command(&step, command);
+    view_next(world.model, &step);
+    next_command(&step, command);
     assert_has(step.text, "farshore has left 1 controller paused");
     assert_has(command, "plan unfreeze --to rg1");
     APP("rg1", "shop", .is_paused = true, .sync = "OutOfSync");
-    view_step(world.model, &step);
+    view_next(world.model, &step);
     assert_has(step.text, "bring Git in line with the cluster, then run");
     assert_null(step.plan);
 }

@@ -42,8 +42,8 @@ static const struct model *play(unsigned seconds)
 
 static const char *advice(void)
 {
-    static struct step_view step;
-    view_step(wired.world.model, &step);
+    static struct next_view step;
+    view_next(wired.world.model, &step);
     return step.text;
 }
 

@@ -331,18 +331,18 @@ static void an_alarm_of_the_return_names_a_stream_and_counts_the_others(void **s
 static void a_step_that_is_cut_short_keeps_its_key_and_the_first_thing_to_do(void **state)
 {
     static struct situation_views views;
-    struct step_view *step = &views.top.step;
+    struct next_view *step = &views.top.step;
 
     (void)state;
     situation_make(SITUATION_DOWN_WITH_DISSENT, &views);
     assert_non_null(strstr(next_line(&views.top, 40), "NEXT  [n] fail over to rg2"));
     views.top.keys = (struct top_keys){.step = "[:nudge]"};
     step->left_ns = -1;
-    step->kind = STEP_NUDGE;
+    step->kind = NEXT_NUDGE;
     (void)strcpy(step->text, "nudge ORDERS_MIRROR: in back-off since its origin returned");
     assert_non_null(strstr(next_line(&views.top, 40), "NEXT  [:nudge] nudge ORDERS_MIRROR  "));
     views.top.keys.step[0] = '\0';
-    step->kind = STEP_WAIT;
+    step->kind = NEXT_WAIT;
     (void)strcpy(step->text, "wait: rg1 is silent, but too few signals confirm it");
     assert_non_null(strstr(next_line(&views.top, 40), "NEXT  wait: rg1 is silent"));
     (void)strcpy(step->text, "repair rg1: 1/3 servers respond; write probes: 0/4 accept writes");

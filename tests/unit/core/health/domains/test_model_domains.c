@@ -178,10 +178,10 @@ static void expect_writers(enum writers_cause cause, const char *loser)
 
 static void expect_next(const char *part, const char *command)
 {
-    struct step_view step;
+    struct next_view step;
     char arguments[ADVICE_BYTES];
-    view_step(MODEL, &step);
-    step_command(&step, arguments);
+    view_next(MODEL, &step);
+    next_command(&step, arguments);
     if (strstr(step.text, part) == NULL) {
         fail_msg("no \"%s\" in \"%s\"", part, step.text);
     }

@@ -206,7 +206,7 @@ static void a_kept_mirror_is_no_problem_until_its_stream_is_created_again(void *
     assert_int_not_equal(view_orphan_work(world.model, DAY_NS), 0);
     keep_mirror();
     pass(30);
-    assert_int_equal(step().kind, STEP_NOTHING);
+    assert_int_equal(step().kind, NEXT_NOTHING);
     assert_int_equal(view_mirrors(world.model), 0);
     assert_true(view_kept_mirror(world.model, &(size_t){0}, &kept));
     assert_string_equal(kept.origin, "ORDERS");

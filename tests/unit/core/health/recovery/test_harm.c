@@ -109,7 +109,7 @@ static void writes_are_counted_without_the_tail_until_acknowledged(void **state)
     assert_int_equal(alarms().worst, ALARM_ERASED);
     assert_int_equal(alarms().first[ALARM_ERASED].writes, 7);
     assert_true(world_has_change(&world, "its stale copy in rg1 accepted at least 7 writes"));
-    assert_int_not_equal(step().kind, STEP_NOTHING);
+    assert_int_not_equal(step().kind, NEXT_NOTHING);
     pass(3700);
     assert_int_equal(alarms_of_writes(), 1);
     acknowledge();
@@ -370,7 +370,7 @@ static void folders_that_a_failback_left_unread_are_noted(void **state)
     streams[MIRROR].more = ",\"metadata\":{\"farshore.unrecovered\":"
                            "\"{\\\"after_seq\\\":107,\\\"gates\\\":true}\"}";
     pass(2);
-    assert_int_equal(step().kind, STEP_NOTHING);
+    assert_int_equal(step().kind, NEXT_NOTHING);
     assert_non_null(strstr(step().cost, "never read"));
 }
 
@@ -404,8 +404,8 @@ static void a_bucket_s_folders_show_two_writers_that_no_sample_did(void **state)
     streams[MIRROR].more = streams[EXTRA_MIRROR].more = NULL;
     pass(70);
     assert_int_equal(alarms().counts[ALARM_TWO_WRITERS], 1);
-    const struct step_view next = step();
-    step_command(&next, command);
+    const struct next_view next = step();
+    next_command(&next, command);
     assert_string_equal(command, "acknowledge");
     acknowledge();
     pass(2);

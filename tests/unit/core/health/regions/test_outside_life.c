@@ -64,7 +64,7 @@ static void a_failing_api_does_not_stop_the_hold(void **state)
 
 static void a_healthy_api_is_a_stop_that_only_an_assertion_clears(void **state)
 {
-    struct step_view next;
+    struct next_view next;
     (void)state;
     stop_servers();
     play(3, PROBE_OK);
@@ -72,7 +72,7 @@ static void a_healthy_api_is_a_stop_that_only_an_assertion_clears(void **state)
     assert_result("G3", "STOP", "only just failed");
     play(3 * HOLD_S, PROBE_OK);
     assert_int_equal(verdict(), VERDICT_SUSPECT);
-    view_step(world.model, &next);
+    view_next(world.model, &next);
     assert_has(next.text, "its API is healthy");
     plan_failover(NULL);
     assert_result("G1", "STOP", "may only be cut off: its API is healthy");

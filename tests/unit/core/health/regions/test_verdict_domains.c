@@ -55,11 +55,11 @@ static void refused_connections_confirm_an_outage(void **state)
 
 static void silence_alone_stays_suspect_and_says_what_to_confirm(void **state)
 {
-    struct step_view step;
+    struct next_view step;
     (void)state;
     wired_kill(&wired, "harbor");
     assert_int_equal(play(120, 2, PROBE_TIMEOUT), VERDICT_SUSPECT);
-    view_step(wired.world.model, &step);
+    view_next(wired.world.model, &step);
     assert_non_null(strstr(step.text, "confirm from outside the link"));
 }
 

@@ -399,7 +399,7 @@ static void an_old_origin_follows_its_deleted_successor(void **state)
 
 static void an_origin_that_a_move_has_left_behind_is_the_next_step(void **state)
 {
-    struct step_view step;
+    struct next_view step;
     (void)state;
     begin_noted("{" NOTE_OF("ORDERS") "}");
     *origin = (struct wired_stream){"APP",
@@ -411,7 +411,7 @@ static void an_origin_that_a_move_has_left_behind_is_the_next_step(void **state)
                                     .created_ns = PROMOTED_NS + 30 * NS_PER_S};
     add_tenant(0, PROMOTED_NS - NS_PER_S);
     wired_seconds(&wired, 20);
-    view_step(wired.world.model, &step);
+    view_next(wired.world.model, &step);
     ASSERT_HAS(step.text, "move TENANT out of harbor");
     ASSERT_HAS(step.cost, "switchover --from harbor --streams TENANT");
 }

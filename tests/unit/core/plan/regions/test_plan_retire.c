@@ -212,7 +212,7 @@ static void a_promoted_stream_gets_a_mirror_even_after_an_interruption(void **st
 static void a_retired_region_is_no_outage(void **state)
 {
     (void)state;
-    struct step_view step;
+    struct next_view step;
     struct alarms_view alarms;
     put_stream("BARE", RG1, NULL, "{\"name\":\"BARE\"}");
     set_rg1(false, false, 20);
@@ -222,7 +222,7 @@ static void a_retired_region_is_no_outage(void **state)
     assert_int_equal(world_region(&world, "rg1").verdict, VERDICT_RETIRED);
     assert_int_equal(world_region(&world, "rg1").servers, 0);
     assert_int_equal(view_links(world.model), 2); /* between rg2 and rg3 */
-    view_step(world.model, &step);
+    view_next(world.model, &step);
     assert_non_null(strstr(step.text, "farshore plan demote"));
     view_alarms(world.model, &alarms);
     assert_int_equal(alarms.counts[ALARM_UNPROTECTED], 1);
