@@ -35,7 +35,8 @@ jobs:
       - name: Install GCC, CMake and Python
         run: scripts/fetch/toolchain >>"$GITHUB_PATH"
       - run: .ci/run
-      - if: failure()
+      # build/test-logs/failed has the servers' logs, journals and recordings of each failed lab.
+      - if: failure() || cancelled()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: test-logs

@@ -59,7 +59,8 @@ jobs:
       - run: scripts/test --extended --part "$PART"
         env:
           PART: ${{ matrix.part }}
-      - if: failure()
+      # build/test-logs/failed has the servers' logs, journals and recordings of each failed lab.
+      - if: failure() || cancelled()
         uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
         with:
           name: test-logs-${{ matrix.part }}

@@ -7,10 +7,10 @@ import shlex
 import shutil
 import signal
 import subprocess
-import tempfile
 import time
 import unittest
 
+import evidence
 import labs
 from servers import Client, server_path
 
@@ -87,8 +87,8 @@ class Incident(unittest.TestCase):
             print("SKIPPED ALL: no tmux")
             self.skipTest("no tmux")
         self.say = labs.Say("journey")
-        self.folder = tempfile.mkdtemp(prefix="farshore-journey-")
-        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        self.folder = evidence.make_folder("farshore-journey-")
+        self.addCleanup(evidence.remove_folder, self.folder)
         self.start_lab_and_console()
         self.wall = self.open("wallboard", "wall", "--ascii", "--no-color")
 

@@ -1,5 +1,6 @@
 """A program on a pseudo terminal: started, sized, typed to, read, and judged when it ended."""
 
+import atexit
 import fcntl
 import os
 import pty
@@ -9,13 +10,12 @@ import signal
 import struct
 import subprocess
 import sys
-import tempfile
 import termios
 import time
 
 # What the program keeps for its user goes where the tests end, also that of those who import this.
-STATE = tempfile.TemporaryDirectory(prefix="farshore-state-")
-os.environ["XDG_STATE_HOME"] = STATE.name
+STATE = os.environ["XDG_STATE_HOME"] = evidence.make_folder("farshore-state-")
+atexit.register(evidence.remove_folder, STATE)
 
 
 def become_session_leader(slave_name):
@@ -32,6 +32,8 @@ def become_session_leader(slave_name):
 # What a shell with job control does for a command: a process group of its own, in the foreground.
 SHELL = """
 import os, signal, sys
+
+import evidence
 pid = os.fork()
 if pid == 0:
     os.setpgid(0, 0)
@@ -61,7 +63,7 @@ class Terminal:
         name = os.ttyname(self.slave)
         suppressions = os.path.join(os.path.dirname(os.path.abspath(__file__)), "..", "lsan.supp")
         variables = {"PATH": os.environ["PATH"], "TERM": "xterm-256color", "LANG": "C.UTF-8",
-                     "HOME": "/nonexistent", "XDG_STATE_HOME": STATE.name,
+                     "HOME": "/nonexistent", "XDG_STATE_HOME": STATE,
                      "LSAN_OPTIONS": f"suppressions={suppressions}:print_suppressions=0"}
         for option in ("ASAN_OPTIONS", "UBSAN_OPTIONS", "TSAN_OPTIONS", "FARSHORE_TEST_RUN"):
             if option in os.environ:

@@ -16,11 +16,11 @@ import shutil
 import signal
 import socket
 import subprocess
-import tempfile
 import threading
 import time
 import unittest
 
+import evidence
 from terminal import Terminal
 import labs
 from servers import Client, server_path
@@ -81,8 +81,8 @@ class Acting(unittest.TestCase):
         self.lab = labs.Lab(PROGRAM, SERVER, labs.Say("acting"), "--streams", "1", has_observer=True)
         self.lab.__enter__()
         self.addCleanup(self.lab.__exit__, None, None, None)
-        self.state = tempfile.mkdtemp(prefix="farshore-acting-")
-        self.addCleanup(shutil.rmtree, self.state, ignore_errors=True)
+        self.state = evidence.make_folder("farshore-acting-")
+        self.addCleanup(evidence.remove_folder, self.state)
 
     def say(self, what):
         """What has passed, and since when the test runs."""

@@ -3,10 +3,10 @@ import json
 import os
 import signal
 import subprocess
-import tempfile
 import time
 import unittest
 
+import evidence
 import labs
 import parts
 from servers import server_path
@@ -45,9 +45,7 @@ class Drill(unittest.TestCase):
     """Each has a folder for temporary files, which tells what a drill left behind."""
 
     def setUp(self):
-        place = tempfile.TemporaryDirectory(prefix="farshore-e2e-")  # pylint: disable=consider-using-with
-        self.addCleanup(place.cleanup)
-        self.place = place.name
+        self.place = self.enterContext(evidence.temporary_folder("farshore-e2e-"))
         self.environment = {name: value for name, value in os.environ.items() if name != "FARSHORE_CONFIG"}
         self.environment.update(TMPDIR=self.place, XDG_CONFIG_HOME=self.place, FARSHORE_DNS_SERVERS=DNS_SERVERS)
 

@@ -2,10 +2,10 @@
 import json
 import os
 import subprocess
-import tempfile
 import unittest
 from typing import Any
 
+import evidence
 import labs
 import parts
 from servers import server_path
@@ -27,9 +27,7 @@ def missed(report: Json) -> set[tuple[str, str]]:
 
 class KubernetesDrill(unittest.TestCase):
     def setUp(self) -> None:
-        folder = tempfile.TemporaryDirectory(prefix="farshore-e2e-")
-        self.addCleanup(folder.cleanup)
-        self.folder = folder.name
+        self.folder = self.enterContext(evidence.temporary_folder("farshore-e2e-"))
 
     def start(self, *words: str, **variables: str) -> subprocess.CompletedProcess[str]:
         environment = {name: value for name, value in os.environ.items() if name != "FARSHORE_CONFIG"}

@@ -2,10 +2,10 @@
 import json
 import os
 import subprocess
-import tempfile
 import unittest
 from pathlib import Path
 
+import evidence
 import labs
 import parts
 from servers import server_path
@@ -17,9 +17,7 @@ PHASES = ("cut", "verdict", "writes", "refuse", "heal", "count", "isolate", "fai
 
 class Suite(unittest.TestCase):
     def setUp(self) -> None:
-        place = tempfile.TemporaryDirectory(prefix="farshore-e2e-")
-        self.addCleanup(place.cleanup)
-        self.place = Path(place.name)
+        self.place = Path(self.enterContext(evidence.temporary_folder("farshore-e2e-")))
 
     def drill(self, code: int, *words: str | Path) -> subprocess.CompletedProcess[str]:
         environment = {name: value for name, value in os.environ.items() if name != "FARSHORE_CONFIG"}

@@ -2,10 +2,10 @@
 import json
 import os
 import subprocess
-import tempfile
 import unittest
 from typing import Any
 
+import evidence
 import labs
 import parts
 from servers import server_path
@@ -20,7 +20,7 @@ def rows_of(report: dict[str, Any], key: str) -> list[dict[str, Any]]:
 class WanDrills(unittest.TestCase):
     def drill(self, name: str, *options: str) -> tuple[dict[str, Any], str]:
         """The JSON and the Markdown report of a drill that must pass."""
-        with tempfile.TemporaryDirectory(prefix="farshore-e2e-") as folder:
+        with evidence.temporary_folder("farshore-e2e-") as folder:
             environment = {key: value for key, value in os.environ.items() if key != "FARSHORE_CONFIG"}
             environment.update(TMPDIR=folder, XDG_CONFIG_HOME=folder)
             path = os.path.join(folder, "drill.md")

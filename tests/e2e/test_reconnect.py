@@ -5,13 +5,12 @@ without a nats-server.
 """
 
 import os
-import shutil
 import subprocess
 import sys
-import tempfile
 import time
 import unittest
 
+import evidence
 from servers import free_blocks, server_path
 from terminal import Terminal
 import labs
@@ -28,8 +27,8 @@ class Reconnect(unittest.TestCase):
     """One block of ports, dead at first."""
 
     def setUp(self):
-        self.folder = tempfile.mkdtemp(prefix="farshore-reconnect-")
-        self.addCleanup(shutil.rmtree, self.folder, ignore_errors=True)
+        self.folder = evidence.make_folder("farshore-reconnect-")
+        self.addCleanup(evidence.remove_folder, self.folder)
         self.base = free_blocks()
         self.config = os.path.join(self.folder, "farshore.yaml")
         self.environment = {"VIEW_PASSWORD": "view"}

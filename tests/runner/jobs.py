@@ -15,6 +15,7 @@ import threading
 import time
 from collections.abc import Callable
 
+import failures
 import lab_coverage
 from usage import Meter
 
@@ -58,6 +59,7 @@ class Result:
     cpu_s: float = 0
     delay_s: float = 0  # its worst scheduling delay
     peak_cores: float = 0
+    evidence: pathlib.Path | None = None  # the folder of a failed attempt
 
 
 def marked(prefix):
@@ -162,6 +164,7 @@ def run(job, mark, log):
     if job.is_lab:
         lab_coverage.report_of(log).write_text("")
         env["FARSHORE_TEST_REACHED"] = str(lab_coverage.report_of(log))
+        env[failures.VARIABLE] = str(failures.copies_of(log))
     meter.begin(mark)
     code, cpu_s = execute(job, env, log)
     usage = meter.end(mark)

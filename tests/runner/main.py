@@ -12,6 +12,7 @@
 A lab starts only when the cores that it needs at its peak are free. Each result has the job's CPU time and its worst scheduling delay.
 A failure is final. A test that fails, and passes with --resume on the same source, is FLAKY, which with CI=true is a failure.
 A server that cannot be installed ends the run as a failure. Logs and results.tsv are in build/test-logs/TIER.
+Each failed attempt keeps its log in a folder of build/test-logs/failed, with a lab's server logs, journals and recordings.
 """
 import argparse
 import hashlib
@@ -65,9 +66,10 @@ def parse_options():
 
 
 def source_state():
-    """A hash of the commit and the uncommitted changes."""
-    done = subprocess.run("git rev-parse HEAD; git diff HEAD", shell=True, capture_output=True)
-    return hashlib.sha256(done.stdout).hexdigest()[:12]
+    """The commit, and a hash of the uncommitted changes if there are any."""
+    commit, changes = (subprocess.run(command, shell=True, capture_output=True).stdout
+                       for command in ("git rev-parse --short=12 HEAD", "git diff HEAD"))
+    return commit.decode().strip() + ("+" + hashlib.sha256(changes).hexdigest()[:8] if changes else "")
 
 
 def interrupt(_number, _frame):
@@ -92,7 +94,7 @@ def main():
     slowness = costs.slowness()  # while no job runs
     started = time.monotonic()
     results = Results(logs, source_state(), options.resume)
-    scheduler = Scheduler(results, logs, options.jobs)
+    scheduler = Scheduler(results, logs, options.jobs, logs.parent / "failed")
     tier = Tier(options.tier, options.label or LABELS, options.only, logs, options.part,
                 selection.changed_files(ROOT) if options.changed else None)
     try:

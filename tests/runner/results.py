@@ -9,12 +9,12 @@ from jobs import FAIL, FLAKY, PASS, SKIP
 FAILURE_LINE = re.compile(r"^ *(FAIL|\[  FAILED  \]|\[  ERROR   \])|Assertion|[Ee]rror: |ERROR: |WARNING: Thread")
 
 
-def print_log(log, most=30):
+def print_log(result, most=30):
     """The end of a failed job's log, after the lines before it that name a failure."""
-    lines = log.read_text(errors="replace").splitlines()
+    lines = result.log.read_text(errors="replace").splitlines()
     for line in [line for line in lines[:-most] if FAILURE_LINE.search(line)][:most] + lines[-most:]:
         print("      | " + line[:400])
-    print(f"      log: {log}", flush=True)
+    print(f"      evidence: {result.evidence}" if result.evidence else f"      log: {result.log}", flush=True)
 
 
 class Results:
@@ -30,7 +30,7 @@ class Results:
         self.verdicts = {}  # name: (verdict, reason), of this run
         self.earlier = self.read() if is_resumed and self.path.exists() else {}
         self.passed = {}  # name: Result, of the jobs that passed in this run
-        self.failed_logs = {}
+        self.failed = {}  # name: Result, of those whose log was printed
         self.reused = self.outdated = 0
 
     def read(self):
@@ -64,18 +64,18 @@ class Results:
             figures = f"{result.seconds:.0f} s, CPU {result.cpu_s:.0f} s, delay {result.delay_s:.1f} s"
             print(f"{result.verdict:5} {name} ({figures}){': ' if reason else ''}{reason}", flush=True)
         if result.verdict == FAIL and result.log and result.log.read_text(errors="replace").strip() != result.reason:
-            self.failed_logs[name] = result.log
-            print_log(result.log)
+            self.failed[name] = result
+            print_log(result)
 
     def count(self, *verdicts):
         return sum(verdict in verdicts for verdict, _ in self.verdicts.values())
 
     def repeat_failures(self):
         """A CI system may keep only the end of the output."""
-        for name, log in self.failed_logs.items():
+        for name, result in self.failed.items():
             if self.verdicts[name][0] == FAIL:
                 print(f"the end of {name}:")
-                print_log(log, 6)
+                print_log(result, 6)
 
     def summarize(self):
         """Print the summary, with the counts as its last line. True if the run succeeded. In CI, FLAKY is a failure."""

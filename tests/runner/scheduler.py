@@ -1,5 +1,6 @@
 """Runs jobs side by side, as far as their CPU weights fit the machine."""
 import contextlib
+import dataclasses
 import itertools
 import math
 import os
@@ -8,6 +9,7 @@ import re
 import threading
 import time
 
+import failures
 import jobs
 from jobs import FAIL, FLAKY, PASS, Result
 
@@ -19,12 +21,13 @@ MOST_QUEUED = 1  # threads of labs that wait for each core. With more, the machi
 class Scheduler:
     """Idle jobs take only the time that the others leave, so they have a budget of their own."""
 
-    def __init__(self, results, folder, cores):
-        self.results, self.folder, self.cores = results, folder, cores
+    def __init__(self, results, folder, cores, failed_folder):
+        self.results, self.folder, self.cores, self.failed_folder = results, folder, cores, failed_folder
         self.mark = f"{os.getpid()}-{time.time_ns()}-"
         self.numbers = itertools.count()
         self.waiting, self.running, self.ended = [], {}, queue.Queue()  # running: the jobs by their marks
         self.next_lab = -math.inf
+        self.is_ending = False  # the jobs that fail from now on were ended by the runner
 
     def run(self, new):
         """Run the jobs and those that follow from them. An exception, such as an interrupt, ends all their processes."""
@@ -35,6 +38,7 @@ class Scheduler:
                 with contextlib.suppress(queue.Empty):
                     self.finish(*self.ended.get(timeout=LOOK_S))
         except BaseException:
+            self.is_ending = True
             jobs.end_marked(self.mark)
             raise
 
@@ -67,9 +71,23 @@ class Scheduler:
             self.running[mark] = job
             threading.Thread(target=self.work, args=(job, mark), daemon=True).start()
 
+    def log_of(self, job):
+        return self.folder / (re.sub(r"[^\w.+-]+", "-", job.name) + ".log")
+
+    def save_failure(self, job, result):
+        facts = {"job": job.name, "reason": result.reason, "source": self.results.source,
+                 "load": f"{result.seconds:.0f} s, CPU {result.cpu_s:.0f} s, delay {result.delay_s:.1f} s",
+                 "command": failures.describe_command(job.command, job.cwd, job.env)}
+        return dataclasses.replace(result, evidence=failures.save(self.failed_folder, result.log, facts))
+
     def work(self, job, mark):
+        log = self.log_of(job)
         try:
-            result = jobs.run(job, mark, self.folder / (re.sub(r"[^\w.+-]+", "-", job.name) + ".log"))
+            failures.discard(log)  # of a run that was killed
+            result = jobs.run(job, mark, log)
+            if result.verdict == FAIL and not self.is_ending:
+                result = self.save_failure(job, result)
+            failures.discard(log)
         except Exception as error:  # run() waits for an answer from every thread
             result = Result(FAIL, f"the test runner failed: {error!r}")
         self.ended.put((mark, result))
@@ -77,6 +95,7 @@ class Scheduler:
     def stop(self):
         """End the running jobs without a verdict, and start no more."""
         self.waiting.clear()
+        self.is_ending = True
         while self.running:
             jobs.end_marked(self.mark)
             with contextlib.suppress(queue.Empty):

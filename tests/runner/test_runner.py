@@ -62,8 +62,8 @@ class Case(unittest.TestCase):
     def summary(self, *new, resume=False, source="a", cores=1):
         """Run jobs; the lines of the summary."""
         results = Results(self.folder, source, resume)
-        self.scheduler = Scheduler(results, self.folder, cores)
-        with contextlib.redirect_stdout(io.StringIO()):
+        self.scheduler = Scheduler(results, self.folder, cores, self.folder / "failed")
+        with contextlib.redirect_stdout(io.StringIO()) as self.printed:
             self.scheduler.run(new)
         with contextlib.redirect_stdout(io.StringIO()) as out:
             self.succeeded = results.summarize()
@@ -111,6 +111,60 @@ class Verdicts(Case):
     def test_nothing_follows_a_failed_build(self):
         self.summary(self.job("good", then=lambda: [self.job("test")]), self.job("bad", "false", then=lambda: [self.job("never")]))
         self.assertEqual(self.started(), ["good", "bad", "test"])
+
+
+class Evidence(Case):
+    LAB = """
+import pathlib, sys, time, testbed
+with testbed.Testbed.blank() as site:
+    print(site.root, file=open("roots", "a"), flush=True)
+    for name in ("east-n1.log", "east-n1/jetstream/APP/1.blk", "home/state/runs/a.jsonl", "home/state/a:b.frec", "program"):
+        path = pathlib.Path(site.root, name)
+        path.parent.mkdir(parents=True, exist_ok=True)
+        path.write_text(sys.argv[1] * (5 << 20 if name == "program" else 1))
+    print("seed", sys.argv[1], flush=True)
+    {inside}
+{after}
+"""
+    KEPT = ["east-n1.log", "home/state/a_b.frec", "home/state/runs/a.jsonl"]
+
+    def run_lab(self, inside="pass", after="", seed="7", **more):
+        self.summary(Job("a lab", [sys.executable, "-B", "-c", self.LAB.format(inside=inside, after=after), seed], self.folder,
+                         {"PYTHONPATH": f"{ROOT}/tests/integration/support", "FARSHORE_TEST_PART": "kill"}, is_lab=True, **more))
+        self.assertEqual([root for root in (self.folder / "roots").read_text().split() if os.path.exists(root)], [])
+        self.assertEqual(list(self.folder.glob("*.kept")), [])
+
+    def check_attempt(self, number, seed="7"):
+        folder = self.folder / f"failed/a-lab.{number}"
+        [site] = folder.glob("farshore-test-*")
+        self.assertEqual({str(path.relative_to(site)): path.read_text() for path in site.rglob("*") if path.is_file()},
+                         dict.fromkeys(self.KEPT, seed))
+        self.assertIn(f"seed {seed}", (folder / "job.log").read_text())
+        self.assertIn("FARSHORE_TEST_PART=kill", (folder / "job.txt").read_text())
+        self.assertIn("program: too large", (folder / "left-out.txt").read_text())
+        return folder
+
+    def test_a_failed_lab_keeps_all_but_its_stores_in_a_folder_that_is_printed(self):
+        self.run_lab("sys.exit(1)")
+        self.assertIn(f"evidence: {self.check_attempt(1)}\n", self.printed.getvalue())
+
+    def test_so_does_one_that_fails_after_its_servers_have_ended(self):
+        self.run_lab(after="sys.exit(1)")
+        self.check_attempt(1)
+
+    def test_so_does_one_that_times_out(self):
+        self.run_lab("time.sleep(600)", timeout_s=8)
+        self.assertIn("reason: timed out", (self.check_attempt(1) / "job.txt").read_text())
+
+    def test_no_later_attempt_changes_it(self):
+        self.run_lab("sys.exit(1)", seed="1")
+        self.run_lab("sys.exit(1)", seed="2")
+        self.run_lab()
+        self.assertEqual([self.check_attempt(1, "1"), self.check_attempt(2, "2")], sorted((self.folder / "failed").iterdir()))
+
+    def test_a_lab_that_passes_leaves_nothing(self):
+        self.run_lab()
+        self.assertFalse((self.folder / "failed").exists())
 
 
 class Measurements(Case):

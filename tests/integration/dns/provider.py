@@ -9,11 +9,10 @@ provider cannot do is declared by its traits and printed as `told`; everything e
 import importlib
 import json
 import os
-import shutil
 import subprocess
 import sys
-import tempfile
 
+import evidence
 from checks import expect, failed
 from provider_row import Missing, wait_until
 from servers import die_with_parent
@@ -295,7 +294,7 @@ def main():
     if row.type not in table:
         print(f"skip {row.type}: the table of providers has no such driver")
         sys.exit(77)
-    folder = tempfile.mkdtemp(prefix="farshore-test-")
+    folder = evidence.make_folder("farshore-test-")
     try:
         row.start(folder)
         Suite(sys.argv[1], row, table[row.type]).run()
@@ -304,7 +303,7 @@ def main():
         sys.exit(77)
     finally:
         row.stop()
-        shutil.rmtree(folder, ignore_errors=True)
+        evidence.remove_folder(folder)
     sys.exit(1 if failed else 0)
 
 

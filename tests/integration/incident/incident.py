@@ -17,7 +17,7 @@ Without any FIELD, a fifth of the seeds with 3+3 have outage=both_ways, and anot
 A third of all such seeds have sick=two_dead, slow_disk, dead_api or lossy_link.
 outage_s=1800 keeps east away for so long after the failover. standby_restart=yes and removed_last=yes add to that outage and its end.
 operator_clock_s=7200 and observer_clock_s=-300 give those processes a clock that is fast or slow by so many seconds.
-FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs of a failed incident. Several may run at once.
+FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs, journals and recordings. Several may run at once.
 
     stories.py         the course of an incident               responder.py   the operator
     workload.py, app/  the applications and their ledger       audit.py       the auditor, which audit_test.py tests
@@ -155,7 +155,7 @@ def play(farshore, stop_at, schedule):
         streams[0]["config"]["max_msgs"] = OLD_LIMIT
     if schedule.operator_clock_s:  # by a clock that is two hours fast, every message of LOGS has expired
         streams[1]["config"]["max_age"] = 90 * 60 * 10**9
-    options = {"has_pods": schedule.pods, "is_calm": schedule.calm, "keep": os.environ.get("FARSHORE_TEST_KEEP"),
+    options = {"has_pods": schedule.pods, "is_calm": schedule.calm,
                "has_sourcing": schedule.sourcing and server_version() >= (2, 15),
                "clocks": {"operator": schedule.operator_clock_s, "observer": schedule.observer_clock_s}}
     kind, more, story_kind = pick_site(schedule)

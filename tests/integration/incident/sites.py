@@ -10,7 +10,6 @@ import math
 import os
 import pathlib
 import re
-import shutil
 import signal
 import socket
 import string
@@ -42,13 +41,11 @@ def peer_id(name):
 
 
 class Site(Incident):
-    """keep is a folder that gets the logs and ledgers of a failed incident."""
-
     has_gates, has_watchers, key_options = False, False, ()  # the options give the gate an encrypted store's key
     is_one_namespace = False  # whether an application reaches the streams of both regions
     standing_warning = None  # the summary of `status` for a healthy deployment that always has a warning
 
-    def __init__(self, farshore, stop_at, streams, seed, has_pods=True, is_calm=False, has_sourcing=False, keep=None, **options):
+    def __init__(self, farshore, stop_at, streams, seed, has_pods=True, is_calm=False, has_sourcing=False, **options):
         # For a stream with ballast, `setup` reserves up to half of what the servers have.
         self.share, self.max_file = (75, "4GB") if any(entry.get("ballast") for entry in streams) else (25, "8GB")
         self.more_settings = {"copies": {"auto_mirror": [*PATTERNS, f"{ACCOUNT}/DAY_*"], "auto_mirror_may_take_jobs": PATTERNS,
@@ -59,14 +56,11 @@ class Site(Incident):
         self.is_calm = is_calm  # between runs
         self.sourcing = SOURCING if has_sourcing else {}
         self.modes = ("service", "pod") if has_pods else ("service",)
-        self.streams, self.seed, self.keep, self.workload, self.kills = streams, seed, keep, None, []
+        self.streams, self.seed, self.workload, self.kills = streams, seed, None, []
         super().__init__(farshore, stop_at, origins={entry["name"]: config_of(entry) for entry in streams}, **options)
 
     def __exit__(self, kind, value, trace):
         self.workload.kill()
-        if kind and self.keep:
-            shutil.copytree(self.dir, self.keep, ignore=shutil.ignore_patterns("jetstream", "links", "bin", "hold-*", "*.frec"),
-                            dirs_exist_ok=True)
         super().__exit__(kind, value, trace)
 
     def default_settings(self, *arguments, **options):

@@ -14,11 +14,11 @@ import pathlib
 import ssl
 import subprocess
 import sys
-import tempfile
 import threading
 from collections.abc import Callable, Iterator
 from typing import Any
 
+import evidence
 import kube
 import kube_samples
 from kube import Json, wait_until
@@ -66,7 +66,7 @@ class Feed:
 
 @contextlib.contextmanager
 def configured(kubeconfig: Json, **settings: Any) -> Iterator[str]:
-    with tempfile.TemporaryDirectory(prefix="farshore-kube-feed-") as folder:
+    with evidence.temporary_folder("farshore-kube-feed-") as folder:
         settings = {"namespaces": ["shop"], "interval": "1s", "timeout": "20s", **settings}
         yield kube_samples.write_config(pathlib.Path(folder), kubeconfig, **settings)
 

@@ -20,6 +20,7 @@ import time
 import urllib.error
 import urllib.request
 
+import evidence
 import parts
 from labs import PRODUCTION, patience
 from servers import Client, server_path
@@ -125,7 +126,7 @@ class Nats:
 
 class Lab:
     def __init__(self, *options, rate=RATE, directory=None, has_observer=False, has_dns=False):
-        self.dir = directory or tempfile.mkdtemp(prefix="farshore-lab-test-")
+        self.dir = directory or evidence.make_folder("farshore-lab-test-")
         words = ["up", "--dir", self.dir, "--rate", str(rate), "--nats-server", server_path(), *options]
         words += [] if has_observer else ["--no-observer"]
         words += [] if has_dns else ["--no-dns"]
@@ -739,8 +740,9 @@ def test_production():
 
 
 def finish(lab):
+    evidence.keep(lab.dir)  # `lab down` leaves only the logs
     run("down", "--dir", lab.dir, code=None)
-    shutil.rmtree(lab.dir, ignore_errors=True)
+    evidence.remove_folder(lab.dir)
 
 
 def run_on(lab, *tests):

@@ -13,8 +13,8 @@ import os
 import signal
 import subprocess
 import sys
-import tempfile
 
+import evidence
 from labs import ORIGINS, SLOWER, Lab, Say, Watch
 from servers import server_path
 
@@ -156,5 +156,5 @@ def play():
 
 
 if __name__ == "__main__":
-    with tempfile.TemporaryDirectory(prefix="farshore-observer-test-") as os.environ["XDG_STATE_HOME"]:
+    with evidence.temporary_folder("farshore-observer-test-") as os.environ["XDG_STATE_HOME"]:
         play()

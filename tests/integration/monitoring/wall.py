@@ -6,7 +6,8 @@ import os
 import re
 import shutil
 import subprocess
-import tempfile
+
+import evidence
 
 ASKED = re.compile(r"H?PUB (\S+)")
 MAY_ASK = re.compile(r"\$SYS\.REQ\.SERVER\.(PING|[A-Z0-9]{56})(\.(JSZ|GATEWAYZ|STATSZ|VARZ|CONNZ|IDZ))?$"
@@ -24,7 +25,7 @@ class Board:
     """The wallboard in tmux."""
 
     def __init__(self, farshore, lab):
-        self.folder = tempfile.mkdtemp(prefix="farshore-wall-")
+        self.folder = evidence.make_folder("farshore-wall-")
         self.tmux = ["tmux", "-L", os.path.basename(self.folder), "-f", "/dev/null"]
         command = "exec env XDG_STATE_HOME=%s TERM=xterm-256color %s --config %s wall --ascii" % (
             self.folder, farshore, lab.config)
@@ -54,5 +55,5 @@ class Board:
             self.trace.wait(20)
         subjects = self.subjects()
         self.ask("kill-server")
-        shutil.rmtree(self.folder, ignore_errors=True)
+        evidence.remove_folder(self.folder)
         return subjects

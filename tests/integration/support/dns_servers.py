@@ -40,11 +40,11 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 import urllib.error
 import urllib.request
 
+import evidence
 import servers
 
 ZONE = "corp.test."
@@ -116,7 +116,7 @@ class Server:
 
     def __init__(self, zone):
         self.zone, self.process = zone, None
-        self.folder = tempfile.mkdtemp(prefix="farshore-dns-")
+        self.folder = evidence.make_folder("farshore-dns-")
         self.port, self.control_port = servers.free_ports(2)
         self.command = []
 
@@ -169,7 +169,7 @@ class Server:
     def end(self):
         if self.process:
             self.kill()
-        shutil.rmtree(self.folder, ignore_errors=True)
+        evidence.remove_folder(self.folder)
 
     def ask(self, name, kind="A"):
         return ask(self.port, name, kind, "+recurse" if self.is_resolver else "+norecurse")

@@ -19,16 +19,15 @@ import os
 import pathlib
 import re
 import secrets
-import shutil
 import signal
 import ssl
 import subprocess
 import sys
-import tempfile
 import time
 from collections.abc import Callable, Iterable
 from typing import Any
 
+import evidence
 from labs import Failure
 from servers import die_with_parent, free_ports
 
@@ -245,7 +244,7 @@ class Cluster(Client):
 
     def __init__(self, name: str, flags: Iterable[str] = ()) -> None:
         program(API)
-        self.dir = pathlib.Path(tempfile.mkdtemp(prefix="farshore-kube-"))
+        self.dir = pathlib.Path(evidence.make_folder("farshore-kube-"))
         self.flags = list(flags)  # more flags of the API server; a change takes effect at the next start
         self.running: dict[str, subprocess.Popen] = {}
         atexit.register(self.end)
@@ -352,7 +351,7 @@ class Cluster(Client):
     def end(self) -> None:
         for name in list(self.running):
             self.kill(name)
-        shutil.rmtree(self.dir, ignore_errors=True)
+        evidence.remove_folder(self.dir)
 
 
 def start(*names: str, flags: Iterable[str] = ()) -> list[Cluster]:

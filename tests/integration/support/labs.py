@@ -13,6 +13,7 @@ import sys
 import threading
 import time
 
+import evidence
 from checks import pause, retry
 from servers import free_blocks
 from testbed import Testbed
@@ -136,6 +137,7 @@ class Lab(Testbed):
         """Take it down; the processes that live on."""
         if os.path.exists(self.dir):
             self.pids()
+            evidence.keep(self.root)  # `lab down` leaves only the logs
             subprocess.run([self.program, "lab", "down", "--dir", self.dir], check=False, timeout=60,
                            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
         left = [pid for pid in sorted(self.known_pids) if is_alive(pid)]

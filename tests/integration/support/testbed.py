@@ -26,10 +26,10 @@ import shutil
 import signal
 import subprocess
 import sys
-import tempfile
 import time
 import urllib.request
 
+import evidence
 import guards
 import parts
 import reached
@@ -102,7 +102,7 @@ class Testbed:
                  domains=None, hub=None):
         self.program, self.more_config, self.jetstream, self.domains, self.hub = farshore, more_config, jetstream, domains, hub
         self.regions, self.ports, self.running, self.children = {}, {}, {}, []
-        self.dir = self.root = tempfile.mkdtemp(prefix="farshore-test-")
+        self.dir = self.root = evidence.make_folder("farshore-test-")
         atexit.register(self.end)
         self.config, self.env = os.path.join(self.dir, "farshore.yaml"), self.make_home()
         self.operator, self.accounts, self.app_accounts, self.passwords = None, {}, [], ACCOUNTS
@@ -142,7 +142,7 @@ class Testbed:
         self.end()
 
     def end(self):
-        """Kills the children, the servers and the fence watchdogs that runs have left, and removes the folder."""
+        """Kills the children, the servers and the fence watchdogs that runs have left, and removes the folder (see evidence.py)."""
         for process in (*self.children, *self.running.values()):
             process.kill()
             process.wait()
@@ -152,7 +152,7 @@ class Testbed:
                 with contextlib.suppress(ProcessLookupError):
                     os.kill(pid, signal.SIGKILL)
             reached.report_steps(self.root)
-            shutil.rmtree(self.root, ignore_errors=True)
+            evidence.remove_folder(self.root)
 
     # ---- the servers' configuration ----
 
