@@ -18,6 +18,7 @@ import unittest
 import incident
 import labs
 import manual
+import resting
 from incident import TIME
 from post_mortem import RATE_S, SAMPLE_S, PostMortem, fill_column, range_of, read_acks
 from servers import server_version
@@ -171,6 +172,8 @@ class Journey(incident.Incident):
         self.say.wait("the countdown falls", lambda: console.wait(COUNTDOWN)[1] < countdown[1], 30)
         self.run_replay()
         loss = self.run_export()
+        with resting.lend_cores():
+            self.say.wait("the countdown has ended", lambda: not re.search(COUNTDOWN, console.text()), REJOIN_S)
         self.assertEqual(console.wait_for_end("failback", REJOIN_S + 200), "DONE", console.text())
         console.wait("Outcome +" + incident.FAILED_BACK)
         return loss

@@ -4,7 +4,7 @@
 #   RUNS words…        the script's arguments; the name of a target stands for its file
 #   PARTS              the script calls parts.select(), and scripts/test runs each part by itself
 #   QUICK places…      where it runs in every tier. With --quick it gets only the newest nats-server and DNS servers.
-#   DEFAULT places…    where it runs in CI. That tier has 45 minutes: add only what no other test covers.
+#   DEFAULT places…    where it runs in CI. That tier has 55 minutes: add only what no other test covers.
 #   EXTENDED places…   where else it runs with --extended. That tier also runs each part that no place names for the newest server.
 #   FULL places…       where else it runs with --full
 #   FULL_ONLY          the parts that no place names belong to the checklist before a release, and run alone

@@ -42,6 +42,7 @@ class Job:
     skip_pattern: str | None = None  # in its output
     weight: float = 1  # the cores that are set aside for it
     is_lab: bool = False  # it starts servers
+    is_long: bool = False  # a lab that waits for minutes, and says so with tests/integration/support/resting.py
     is_idle: bool = False  # its command runs under scripts/idle
     after: tuple[str, ...] = ()  # it starts when the jobs of these names have ended
     rank: tuple = (0,)  # of the jobs that fit, the lowest starts first
@@ -157,6 +158,11 @@ def judge(job, code, output, left):
     return Result(PASS)
 
 
+def resting_file(log):
+    """It exists while a long lab only waits."""
+    return log.absolute().with_suffix(".resting")
+
+
 def run(job, mark, log):
     """Run a job to its end. The mark must not be a prefix of another job's."""
     started, reports = time.monotonic(), log.with_suffix(".sanitizer")
@@ -165,6 +171,9 @@ def run(job, mark, log):
         lab_coverage.report_of(log).write_text("")
         env["FARSHORE_TEST_REACHED"] = str(lab_coverage.report_of(log))
         env[failures.VARIABLE] = str(failures.copies_of(log))
+    if job.is_long:
+        resting_file(log).unlink(missing_ok=True)
+        env["FARSHORE_TEST_RESTING"] = str(resting_file(log))
     meter.begin(mark)
     code, cpu_s = execute(job, env, log)
     usage = meter.end(mark)

@@ -2,8 +2,8 @@
 
   --quick     the release build, its unit and golden tests, and the main journey with real servers: set-up, the loss of a
               region, the failover, the return and the failback. At most 15 minutes on 2 cores, from an empty cache.
-  default     also the linters and a whole incident. `--part rest` runs the unit tests under ASan and UBSan, an incident on
-              nats-server 2.12, and a selection of the other tests with servers. CI runs both: at most 45 minutes.
+  default     also the checks in tests/lint and a whole incident. `--part rest` runs the linters, the unit tests under ASan and
+              UBSan, an incident on nats-server 2.12, and a selection of the other tests with servers. CI runs both: at most 55 minutes.
   --extended  also every other test with nats-servers, DNS servers or an API server, incidents on each supported version of
               nats-server, ThreadSanitizer, and 2 s of fuzzing for each target. Takes hours; each --part takes at most one.
   --full      the checklist before a release. Also clang-tidy's analyzer on all files, the static programs, the image, real

@@ -15,6 +15,7 @@ from jobs import FAIL, FLAKY, PASS, Result
 
 LOOK_S = 0.5
 LAB_SPACING_S = 2  # a lab costs most while it starts
+RESTING_CORES = 0.5  # booked for a long lab while it only waits
 MOST_QUEUED = 1  # threads of labs that wait for each core. With more, the machine has other work, and no further lab starts.
 
 
@@ -47,9 +48,19 @@ class Scheduler:
         self.waiting += [job for job in new if job.then or not self.results.reuse(job.name)]
         self.waiting.sort(key=lambda job: job.rank)
 
+    def is_resting(self, job):
+        return job.is_long and jobs.resting_file(self.log_of(job)).exists()
+
     def fits(self, job):
-        others = [other.weight for other in self.running.values() if other.is_idle == job.is_idle]
-        return not others or sum(others) + job.weight <= self.cores + 1e-9
+        """A resting lab lends its cores to a job without servers, which is short, and to a long lab, which will soon rest too.
+
+        Any other lab might be in its outage when the first one goes on."""
+        others = [other for other in self.running.values() if other.is_idle == job.is_idle]
+        lenders = [other for other in others if (job.is_long or not job.is_lab) and self.is_resting(other)]
+        if not others or (others == lenders and self.cores >= 2):
+            return True
+        booked = sum(min(other.weight, RESTING_CORES) if other in lenders else other.weight for other in others)
+        return booked + job.weight <= self.cores + 1e-9
 
     def may_start_lab(self):
         queued = sum(jobs.meter.queued(mark) for mark, job in self.running.items() if job.is_lab)

@@ -278,6 +278,15 @@ class Admission(Case):
         self.summary(self.meeting("a", "c", weight=0.7), self.job("b", weight=0.7), self.meeting("c", "a", weight=0.2))
         self.assertEqual((self.succeeded, self.started()[-1]), (True, "b"))
 
+    def test_a_resting_lab_lends_its_cores_to_a_long_lab_and_a_unit_test_but_to_no_other_lab(self):
+        script = ("import os, resting, time\ntime.sleep(1)\nwith resting.lend_cores():\n"
+                  "    while not (os.path.exists('long') and os.path.exists('unit')): time.sleep(0.05)\nopen('ended', 'w')")
+        first = Job("first", [sys.executable, "-B", "-c", script], self.folder, {"PYTHONPATH": f"{ROOT}/tests/integration/support"},
+                    timeout_s=60, weight=2, is_lab=True, is_long=True)
+        self.assertEqual(self.summary(first, self.job("short", "test -e ended", is_lab=True),
+                                      self.job("long", "test -e first.resting && touch long", weight=2, is_lab=True, is_long=True),
+                                      self.job("unit", "test -e first.resting && touch unit"), cores=2), ["4 passed, 0 failed, 0 skipped"])
+
     def test_a_compiler_takes_no_room_from_a_lab(self):
         self.assertEqual(self.summary(self.meeting("a", "b", is_idle=True), self.meeting("b", "a")), ["2 passed, 0 failed, 0 skipped"])
 
@@ -430,10 +439,23 @@ class Plans(Case):
     def test_the_default_tier_and_its_rest_share_out_the_tests(self):
         found = [[name for name in self.planned(tier=DEFAULT, part=part) if name.startswith(("release ", "asan ", "lint tidy", "test "))]
                  for part in (None, REST)]
-        self.assertEqual(found, [["release journey", "release unit", "release golden", "release lint", "lint tidy", "test runner"],
-                                 ["release other", "asan other", "asan unit", "asan golden"]])
+        self.assertEqual(found, [["release journey", "release unit", "release golden", "release lint", "test runner"],
+                                 ["release other", "asan other", "asan unit", "asan golden", "lint tidy"]])
 
-    def test_no_lab_starts_before_the_unit_tests_have_ended(self):
+    def test_a_plain_run_fetches_only_what_its_labs_need(self):
+        found = [{"nats-server 2.12", "kubernetes"} & set(self.planned(tier=DEFAULT, part=part)) for part in (None, REST)]
+        self.assertEqual(found, [set(), {"nats-server 2.12", "kubernetes"}])
+
+    def test_a_label_or_a_pattern_selects_the_linters_without_the_rest(self):
+        self.assertIn("lint tidy", self.planned(["static"], tier=DEFAULT))
+        self.assertIn("lint tidy", self.planned(only=["tidy"], tier=DEFAULT))
+
+    def test_a_long_lab_does_not_wait_for_the_unit_tests(self):
+        with mock.patch("tiers.LONG_LABS", ["release journey"]):
+            journey = self.jobs(tier=DEFAULT)["release journey"]
+        self.assertEqual((journey.is_long, journey.after), (True, ()))
+
+    def test_no_other_lab_starts_before_the_unit_tests_have_ended(self):
         found = self.jobs(tier=DEFAULT)
         self.assertEqual(found["release journey"].after, ("build release all", UNIT_TESTS_ENDED))
         self.assertIn("release unit", found[UNIT_TESTS_ENDED].after)

@@ -48,8 +48,10 @@ EXTENDED_PARTS = {
     "setup": ("custom_steps/*", "deployments/*", "dns/*", "dns_failover/*", "install/*", "kubernetes/*", "setup/*", "support/*"),
     "console": ("e2e/*", "drills/*", "lab/*", "monitoring/*", "situations/*"),
 }
-REST = "rest"  # the part of the default tier that runs only on request, as in .ci/run: the sanitizers, and the labs but these:
+REST = "rest"  # the part of the default tier that runs on request, as in .ci/run: the linters, the sanitizers, and the labs but these:
 FIRST_LABS = ("release integration_incident quick",)  # and those of the quick tier
+# These wait five minutes for a removed server. One works while the other waits, and both start before the unit tests are built.
+LONG_LABS = ("release e2e_journey", "release integration_incident quick")
 STATIC_PROGRAMS = {"FARSHORE_STATIC": "amd64", "FARSHORE_STATIC_ARM64": "arm64"}
 UNIT_TESTS_ENDED = "the tests without servers have ended"  # the job that says so
 CMAKE_OPTIONS = "-DFS_WERROR=ON -DFS_TESTS=ON"
@@ -146,6 +148,8 @@ class Tier:
         self.changed_code = lab_coverage.concerned_by(ROOT, changed or ())  # their steps and guards
         self.coverage = lab_coverage.read(lab_coverage.PATH, lab_coverage.LOCAL)
         self.is_rest, self.is_selection = part == REST, bool(only) or changed is not None
+        # A plain run of the default tier leaves the linters, and the programs that only the other labs need, to the part REST.
+        self.is_first_half = name == DEFAULT and not (self.is_rest or self.is_selection)
         if self.part:
             self.labels = self.labels & SERVER_LABELS if EXTENDED_PARTS[part] else self.labels - SERVER_LABELS
         self.presets = [preset for preset in {QUICK: PRESETS[:1], DEFAULT: PRESETS[:2]}.get(name, PRESETS) if self.needs_build(preset)]
@@ -208,11 +212,12 @@ class Tier:
     def set_up(self):
         found = []
         if self.has_labs:
-            versions = {version: word for tier in up_to(self.name) for version, word in NATS_SERVERS.get(tier, {}).items()}
+            tiers = [QUICK] if self.is_first_half else up_to(self.name)
+            versions = {version: word for tier in tiers for version, word in NATS_SERVERS.get(tier, {}).items()}
             found += [self.search(f"nats-server {version}", version, ["scripts/servers", word])
                       for version, word in versions.items()]
             found += [self.search(" ".join(command).rpartition("/")[2], variable, command)
-                      for tier in up_to(self.name) for variable, command in PROGRAMS[tier].items()]
+                      for tier in tiers for variable, command in PROGRAMS[tier].items()]
         if self.has_labs and self.name != QUICK:
             found.append(self.search("Go applications", "applications", [sys.executable, "-B", "tests/integration/support/go_programs.py"]))
         self.searches = [job.name for job in found]
@@ -263,8 +268,8 @@ class Tier:
 
     def test(self, preset, name, command, properties, part="", version=None):
         """A test with a version is a lab. Labs wait for the release build's other tests, so that a broken unit test shows early.
-        The widest start first, so that narrow ones fill the gaps and cannot keep a wide one waiting. The other jobs start with
-        the longest."""
+        LONG_LABS do not, and start first. Then the widest do, so that narrow ones fill the gaps and cannot keep a wide one waiting.
+        The other jobs start with the longest."""
         name = " ".join(filter(None, (preset, name, part, version not in (None, NEWEST) and f"on {version}")))
         if unknown := set(properties) - CTEST_PROPERTIES:
             return failure(name, f"tests/runner/tiers.py does not support the test properties {sorted(unknown)}")
@@ -284,11 +289,12 @@ class Tier:
         if "pure" in properties.get("LABELS", []) and name in self.costs:
             return self.background(name, [*self.without_aslr, *command], weight, cwd=properties["WORKING_DIRECTORY"], env=env,
                                    timeout_s=IDLE_TIMEOUT_S, is_quiet=True, rank=(1, -cost.seconds))
+        is_long = name in LONG_LABS
         return Job(name, [*self.without_aslr, *command], properties["WORKING_DIRECTORY"], env, timeout_s=properties.get("TIMEOUT", 1500),
                    skip_code=properties.get("SKIP_RETURN_CODE"), skip_pattern="|".join(properties.get("SKIP_REGULAR_EXPRESSION", [])),
-                   weight=weight, is_lab=bool(version), is_quiet=not version,
-                   after=("build release all", UNIT_TESTS_ENDED) if version else (),
-                   rank=(0, -weight) if version else (1, -cost.seconds))
+                   weight=weight, is_lab=bool(version), is_long=is_long, is_quiet=not version,
+                   after=("build release all", UNIT_TESTS_ENDED) if version and not is_long else (),
+                   rank=(0, not is_long, -weight) if version else (1, -cost.seconds))
 
     def tests_without_servers(self, preset):
         """A test without one of the known labels counts as a unit test, so that it cannot be left out."""
@@ -366,7 +372,7 @@ class Tier:
 
     def static_checks(self):
         found = []
-        if "static" in self.labels and not self.is_rest:
+        if "static" in self.labels and not (self.is_first_half and self.labels == set(LABELS)):
             options = {"tidy": ["--quick", "--unreleased"]} if self.name != FULL else {"vet": ["--all"]}
             changed = ["--changed"] * (self.changed is not None)
             found += [self.background(f"lint {tool}", ["scripts/lint", *options.get(tool, []), *changed, tool],

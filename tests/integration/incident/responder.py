@@ -13,6 +13,7 @@ import sys
 import time
 
 import guards
+import resting
 from on_call import DONE, REFUSED, Hold, check_resume_hint, confirm_setup, status_problems
 from servers import server_version
 from testbed import has_start_race
@@ -237,10 +238,11 @@ class Responder:
         if "rejoin" not in self.planned[1]:
             return run
         site.workload.switch("idle", True)
-        while run.code is None and (removed := site.list_removed()):
-            if time.monotonic() > began + REJOIN_S:
-                sys.exit(f"{', '.join(removed)} has not rejoined the meta group within {REJOIN_S} s: {run.title}\n{run.text}")
-            site.pause(1)
+        with resting.lend_cores():
+            while run.code is None and (removed := site.list_removed()):
+                if time.monotonic() > began + REJOIN_S:
+                    sys.exit(f"{', '.join(removed)} has not rejoined the meta group within {REJOIN_S} s: {run.title}\n{run.text}")
+                site.pause(1)
         site.workload.switch("idle", False)
         site.note(f"the run has waited {time.monotonic() - began:.0f} s for a removed server")
         self.deadline += time.monotonic() - began
