@@ -17,7 +17,7 @@ import subprocess
 import sys
 import tempfile
 
-sys.path.insert(0, str(pathlib.Path(__file__).resolve().parent.parent / "e2e"))
+sys.path[:0] = [str(pathlib.Path(__file__).resolve().parent.parent / folder) for folder in ("e2e", "integration/support")]
 from terminal import Terminal  # noqa: E402  pylint: disable=wrong-import-position
 
 PROGRAM = os.path.abspath(os.environ["FARSHORE"])
