@@ -1,4 +1,5 @@
 # Runs each part of scripts/test --extended on a machine of its own, once a week or on request.
+# It also takes the static program, which is what users install, through the drill.
 name: Extended tests
 
 on:
@@ -65,4 +66,36 @@ jobs:
         with:
           name: test-logs-${{ matrix.part }}
           path: build/test-logs
+          retention-days: 14
+
+  static:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    container:
+      image: debian:12
+      options: --init # reaps the lab's orphans
+    steps:
+      # Without git, the checkout would be an archive. The workspace belongs to another user than the container's root.
+      - name: Install git, and the Python that fetches the toolchain
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git python3-venv
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@3d3c42e5aac5ba805825da76410c181273ba90b1 # v7.0.1
+        with:
+          persist-credentials: false
+      - name: Install GCC, CMake and Python
+        run: scripts/fetch/toolchain >>"$GITHUB_PATH"
+      - name: Build the static program, and run the drill
+        run: |
+          programs=$(scripts/static amd64)
+          server=$(scripts/servers 2.15)
+          FARSHORE_DNS_SERVERS=$(scripts/dns-servers)
+          export FARSHORE_DNS_SERVERS
+          "$programs/farshore" drill region-loss --server "$server" --no-kubernetes --dir /tmp/drill
+      - if: failure() || cancelled()
+        uses: actions/upload-artifact@bbbca2ddaa5d8feaa63e36b76fdaad77386f024f # v7.0.0
+        with:
+          name: static-drill
+          path: /tmp/drill
           retention-days: 14
