@@ -1,6 +1,6 @@
 fs_lab_test(keep_names reclaim.py RUNS farshore PARTS EXTENDED tsan:kinds)
 fs_lab_test(keep_names_matrix matrix.py RUNS farshore PARTS DEFAULT release:quick)
-fs_lab_test(keep_names_twin twin_restart.py RUNS farshore PARTS)
+fs_lab_test(keep_names_twin twin_restart.py RUNS farshore PARTS DEFAULT release:short)
 fs_script_test(matrix_traits matrix_test.py)
 fs_lab_test(keep_names_declaring declaring.py RUNS farshore stop_at PARTS DEFAULT release:moments)
 fs_lab_test(keep_names_move_copies move_copies.py RUNS farshore stop_at PARTS)

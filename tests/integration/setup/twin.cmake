@@ -1,1 +1,1 @@
-fs_lab_test(setup_twin twin.py RUNS farshore)
+fs_lab_test(setup_twin twin.py RUNS farshore DEFAULT release)
