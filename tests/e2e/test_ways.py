@@ -6,7 +6,6 @@ The lab has two regions of three, and the console and the observer have the defa
 
 import pathlib
 import re
-import shutil
 import time
 import urllib.error
 
@@ -14,6 +13,7 @@ import dns_servers
 import incident
 import labs
 import parts
+from checks import has_strace
 from testbed import HTTP
 
 LIMIT_S, KEYS_MOST = 120, 100
@@ -108,7 +108,7 @@ class Ways(incident.Incident):
         return form
 
     def test_slow_disk(self):
-        if not shutil.which("strace"):
+        if not has_strace():
             parts.skip("no strace")
         leader = self.lab.streams("rg1", ["AGENTESE"])["AGENTESE"]["cluster"]["leader"]
         form = self.recover("relieve", "slow", leader, str(SLOW_MS))

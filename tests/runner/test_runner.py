@@ -167,6 +167,14 @@ with testbed.Testbed.blank() as site:
         self.assertFalse((self.folder / "failed").exists())
 
 
+class MissingPrograms(Case):
+    def test_a_missing_strace_is_a_failure_in_ci_only(self):
+        command = [sys.executable, "-B", "-c", "import checks; print(checks.has_strace())"]
+        found = [subprocess.run(command, cwd=ROOT / "tests/integration/support", env={"PATH": str(self.folder), "CI": value},
+                                capture_output=True, text=True) for value in ("", "true")]
+        self.assertEqual([(done.returncode, done.stdout) for done in found], [(0, "False\n"), (1, "")])
+
+
 class Measurements(Case):
     def measure(self, script):
         return jobs.run(self.job("lab", script, is_lab=True), f"{os.getpid()}-measured.", self.folder / "log")

@@ -4,12 +4,11 @@ With two dead servers, an evacuation takes the place of the failover. The other 
 """
 import os
 import random
-import shutil
 import subprocess
 import sys
 import time
 
-from checks import check
+from checks import check, has_strace
 from on_call import HOME
 from servers import die_with_parent
 from sites import GatewayRelay, GatewaySite
@@ -138,7 +137,7 @@ class RecoveryStory(Story):
 class SlowDiskStory(RecoveryStory):
     def suffer(self):
         site = self.site
-        if not shutil.which("strace"):
+        if not has_strace():
             print("a slow disk needs strace: skipped")
             sys.exit(77)
         slow = site.info("ORDERS")["cluster"]["leader"]

@@ -4,10 +4,10 @@ What it sends is traced with strace.
 """
 import os
 import re
-import shutil
 import subprocess
 
 import evidence
+from checks import has_strace
 
 ASKED = re.compile(r"H?PUB (\S+)")
 MAY_ASK = re.compile(r"\$SYS\.REQ\.SERVER\.(PING|[A-Z0-9]{56})(\.(JSZ|GATEWAYZ|STATSZ|VARZ|CONNZ|IDZ))?$"
@@ -33,7 +33,7 @@ class Board:
         self.pid = int(self.ask("display", "-p", "#{pane_pid}"))
         self.path = os.path.join(self.folder, "trace")
         self.trace = None
-        if shutil.which("strace"):
+        if has_strace():
             self.trace = subprocess.Popen(["strace", "-f", "-qq", "-e", "trace=write,sendto,writev,sendmsg", "-s", "200",
                                            "-o", self.path, "-p", str(self.pid)])
 

@@ -1,4 +1,6 @@
 """How a test asserts and waits: check() ends it at once, expect() lets it go on, and retry() waits for a condition."""
+import os
+import shutil
 import sys
 import time
 
@@ -29,6 +31,14 @@ def finish():
     """Ends the test. It fails if an expectation did."""
     check("every check passed", not failed, "; ".join(failed))
     sys.exit(0)
+
+
+def has_strace() -> bool:
+    """Without it a test skips what it would trace or slow down. In CI that is a failure."""
+    is_installed = shutil.which("strace") is not None
+    if not is_installed and os.environ.get("CI") == "true":
+        sys.exit("strace is not installed; run scripts/deps")
+    return is_installed
 
 
 def pause(since):
