@@ -13,6 +13,8 @@ import sys
 import termios
 import time
 
+import evidence
+
 # What the program keeps for its user goes where the tests end, also that of those who import this.
 STATE = os.environ["XDG_STATE_HOME"] = evidence.make_folder("farshore-state-")
 atexit.register(evidence.remove_folder, STATE)
@@ -32,8 +34,6 @@ def become_session_leader(slave_name):
 # What a shell with job control does for a command: a process group of its own, in the foreground.
 SHELL = """
 import os, signal, sys
-
-import evidence
 pid = os.fork()
 if pid == 0:
     os.setpgid(0, 0)
