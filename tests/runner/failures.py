@@ -24,6 +24,12 @@ def discard(log: pathlib.Path) -> None:
     shutil.rmtree(copies_of(log), ignore_errors=True)
 
 
+def collect(log: pathlib.Path, *options: str) -> None:
+    """Copies the folders that a lab has not removed itself."""
+    if copies_of(log).exists():
+        subprocess.run([sys.executable, "-I", "-B", COLLECTOR, *options], env={**os.environ, VARIABLE: str(copies_of(log))}, check=False)
+
+
 def make_folder(parent: pathlib.Path, name: str) -> pathlib.Path:
     parent.mkdir(parents=True, exist_ok=True)
     for attempt in itertools.count(1):
@@ -46,8 +52,7 @@ def save(parent: pathlib.Path, log: pathlib.Path, facts: dict[str, str]) -> path
     shutil.copyfile(log, folder / "job.log")
     facts = {"ended": time.strftime("%F %T %z"), **facts}
     (folder / "job.txt").write_text("".join(f"{name}: {value}\n" for name, value in facts.items()), encoding="utf-8")
-    if copies.exists():
-        subprocess.run([sys.executable, "-I", "-B", COLLECTOR], env={**os.environ, VARIABLE: str(copies)}, check=False)
-        for path in list(copies.iterdir()):
-            shutil.move(path, folder)
+    collect(log, "--remove")
+    for path in list(copies.glob("*")):
+        shutil.move(path, folder)
     return folder

@@ -179,6 +179,7 @@ def run(job, mark, log):
     usage = meter.end(mark)
     left = [describe(pid) for pid in wait_until_gone(mark, 0 if code is None else EXIT_GRACE_S)]
     if left:
+        failures.collect(log)  # on SIGTERM, `farshore lab` removes all but its logs
         end_marked(mark)
     with log.open("ab") as out:
         for report in log.parent.glob(reports.name + ".*"):

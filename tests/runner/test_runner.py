@@ -115,7 +115,7 @@ class Verdicts(Case):
 
 class Evidence(Case):
     LAB = """
-import pathlib, sys, time, testbed
+import pathlib, subprocess, sys, time, testbed
 with testbed.Testbed.blank() as site:
     print(site.root, file=open("roots", "a"), flush=True)
     for name in ("east-n1.log", "east-n1/jetstream/APP/1.blk", "home/state/runs/a.jsonl", "home/state/a:b.frec", "program"):
@@ -155,6 +155,11 @@ with testbed.Testbed.blank() as site:
     def test_so_does_one_that_times_out(self):
         self.run_lab("time.sleep(600)", timeout_s=8)
         self.assertIn("reason: timed out", (self.check_attempt(1) / "job.txt").read_text())
+
+    def test_a_timeout_keeps_what_a_daemon_removes_when_it_is_ended(self):
+        script = "trap 'rm east-n1.log; exit' TERM; sleep 600 & wait"
+        self.run_lab(f"subprocess.run({script!r}, shell=True, cwd=site.root, start_new_session=True)", timeout_s=8)
+        self.check_attempt(1)
 
     def test_no_later_attempt_changes_it(self):
         self.run_lab("sys.exit(1)", seed="1")

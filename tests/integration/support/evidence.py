@@ -3,13 +3,14 @@
 If FARSHORE_TEST_KEEP names a folder, each one is copied there before it is removed. A test may fail long after its servers have
 ended, so this does not ask for the verdict. scripts/test sets the variable, and deletes the copies of a lab that has passed.
 
-As a program, this removes the folders that a killed test has left, and copies them in the same way.
+As a program, this copies the folders that a killed test has left. With --remove it also removes them.
 """
 import contextlib
 import os
 import pathlib
 import re
 import shutil
+import sys
 import tempfile
 from collections.abc import Iterator
 
@@ -80,7 +81,7 @@ def temporary_folder(prefix: str) -> Iterator[str]:
 def main() -> None:
     if (kept := destination()) and (kept / FOLDERS).exists():
         for folder in (kept / FOLDERS).read_text(encoding="utf-8").splitlines():
-            remove_folder(folder)
+            (remove_folder if "--remove" in sys.argv else keep)(folder)
 
 
 if __name__ == "__main__":
