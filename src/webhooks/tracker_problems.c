@@ -175,12 +175,12 @@ static void follow_problem(struct tracker *tracker, const struct tracker_input *
     }
 }
 
-/* An observer of 0.7.0 has not listed its problems, and without the bucket none is known at all. */
+/* The predecessor has listed its problems. Without the bucket, only the kinds with a fixed subject can be ended. */
 static bool may_be_open(const struct tracker *tracker, const struct tracker_input *input,
                         const struct problem_topic *row)
 {
     if (row->kind->webhook.subject != NULL) {
-        return !row->topic.is_tracked && (tracker->predecessor_at_ns != 0 || !input->has_bucket);
+        return !row->topic.is_tracked && (row->is_inherited || !input->has_bucket);
     }
     return row->is_inherited && !row->topic.is_tracked &&
            input->mono_ns - tracker->begun_mono_ns >= TRACKER_FOUND_NS + row->kind->lasting_ns;

@@ -46,9 +46,9 @@ static void name_run(struct live_run *live)
         text_copy(live->run, sizeof(live->run), logged->head.run);
     } else {
         /*
-         * A fence watchdog must not fence a reclaimed stream, so the run's id gets a verb that no
-         * watchdog knows. Watchdogs of every release pause while such a run holds the lock, and
-         * then forget the fences that it removed (lock.h).
+         * A fence watchdog must not fence a reclaimed stream, so the run's id gets a verb that
+         * leaves_fences() in lock.c does not list. A watchdog pauses while such a run holds the
+         * lock, and then forgets the fences that it removed (lock.h).
          */
         const struct plan_request *request = &live->order.asked->request;
         const struct strategy *strategy =

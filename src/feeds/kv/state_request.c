@@ -215,8 +215,9 @@ static void put_own(void *context, const struct event *event)
 }
 
 /*
- * An observer of 0.5.0 or older stamps a value by its own clock, so the time at which a server stored
- * the value counts instead. That is unknown in a copy, which gives an old value a new time.
+ * A value has the observer's own time if that had not yet measured the servers' clocks, or if 0.5.0 or
+ * older stored it. The time at which a server stored the value then counts instead. That is unknown in
+ * a copy, which gives an old value a new time.
  */
 static int64_t written_at(const struct state_head *head, const struct nats_message *message)
 {

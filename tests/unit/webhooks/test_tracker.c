@@ -131,7 +131,7 @@ static void set_run(struct scene *scene, const char *id, enum act_state state)
     scene->input.run = &scene->run;
 }
 
-/* Of the other kinds nothing is known yet, so their incidents stay as they are. */
+/* The predecessor saw a congestion. Of the other kinds nothing is known yet, so their incidents stay. */
 static void inherit(struct scene *scene, enum verdict verdict, int64_t age_s)
 {
     scene->problems.in_doubt = ~problem_kind_bit(&problem_link_congested);
@@ -144,6 +144,8 @@ static void inherit(struct scene *scene, enum verdict verdict, int64_t age_s)
                                                     .u.past = {.region = "rg1",
                                                                .verdict = verdict,
                                                                .age_ns = age_s * NS_PER_S}});
+    tracker_inherit(scene->tracker, &(struct event){.type = EVT_PROBLEM,
+                                                    .u.problem.kind = problem_link_congested.id});
 }
 
 static struct scene *settled(void **state)
@@ -249,6 +251,14 @@ static void a_new_observer_ends_only_the_problems_that_are_gone(void **state)
     EXPECT(scene, 20, "", "-blind -rg1 -rg2 ");
     EXPECT(scene, 20, "", "-peers ");
     EXPECT(scene, 60, "mirrors=STALLED ", "");
+}
+
+static void a_new_observer_ends_no_problem_that_its_predecessor_did_not_list(void **state)
+{
+    struct scene *scene = *state;
+    tracker_inherit(scene->tracker,
+                    &(struct event){.type = EVT_OBSERVER, .at_ns = scene->input.at_ns});
+    EXPECT(scene, 60, "", "-blind -rg1 -rg2 ");
 }
 
 static void congestion_is_a_warning_unless_a_region_is_silent(void **state)
@@ -635,6 +645,7 @@ int main(void)
         TEST(a_blind_observer_ends_no_problem),
         TEST(people_get_no_recovery_until_it_has_lasted),
         TEST(a_new_observer_ends_only_the_problems_that_are_gone),
+        TEST(a_new_observer_ends_no_problem_that_its_predecessor_did_not_list),
         TEST(a_degraded_region_pages_once_it_refuses_writes),
         TEST(a_restart_in_an_outage_does_not_resolve_it),
         TEST(a_restart_after_an_outage_reports_the_recovery),
