@@ -28,3 +28,12 @@ target_link_libraries(compat_0_7_0_mirrors PRIVATE fs_test_flags fs_core)
 target_compile_definitions(compat_0_7_0_mirrors PRIVATE FS_FIXTURES="${CMAKE_SOURCE_DIR}/tests/fixtures")
 add_test(NAME compat_0_7_0_mirrors COMMAND compat_0_7_0_mirrors)
 set_tests_properties(compat_0_7_0 compat_0_7_0_mirrors PROPERTIES LABELS "golden;not-tsan" TIMEOUT 300)
+
+add_test(NAME compat_0_8_0
+         COMMAND Python3::Interpreter -B ${CMAKE_CURRENT_SOURCE_DIR}/test_0_8_0.py $<TARGET_FILE:farshore>
+                 $<TARGET_FILE:compat_print_bucket> $<TARGET_FILE:compat_resume_journal>)
+add_executable(compat_0_8_0_mirrors test_0_8_0_mirrors.c)
+target_link_libraries(compat_0_8_0_mirrors PRIVATE fs_test_flags fs_actions)
+target_compile_definitions(compat_0_8_0_mirrors PRIVATE FS_FIXTURES="${CMAKE_SOURCE_DIR}/tests/fixtures")
+add_test(NAME compat_0_8_0_mirrors COMMAND compat_0_8_0_mirrors)
+set_tests_properties(compat_0_8_0 compat_0_8_0_mirrors PROPERTIES LABELS "golden;not-tsan" TIMEOUT 300)

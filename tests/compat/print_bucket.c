@@ -37,8 +37,8 @@ static void take_event(void *context, const struct event *event)
     apply(reading, *event);
 }
 
-/* The value `verdicts` is a history for people: state_read_body() passes none of its events on. */
-static bool read_verdicts(struct reading *reading, const char *body)
+/* The values `verdicts` and `marks` are histories: state_read_body() passes none of their events on. */
+static bool read_history(struct reading *reading, const char *body)
 {
     static struct event_texts texts;
     for (const char *end = strchr(body, '\n'); end != NULL; end = strchr(body, '\n')) {
@@ -66,8 +66,8 @@ static bool read_state(struct reading *reading, const char *name, const char *te
                   ",\"parts\":%" PRId64 ",\"at_ns\":%" PRId64 ",\"started_ns\":%" PRId64
                   ",\"writer\":\"%s\"}\n",
                   head.format, head.part, head.parts, head.at_ns, head.started_ns, head.writer);
-    if (strcmp(name, "verdicts.jsonl") == 0) {
-        return read_verdicts(reading, body);
+    if (strcmp(name, "verdicts.jsonl") == 0 || strcmp(name, "marks.jsonl") == 0) {
+        return read_history(reading, body);
     }
     reading->at_ns = head.at_ns;
     return state_read_body(body, length - (size_t)(body - text), 0,
