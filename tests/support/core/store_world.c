@@ -253,7 +253,7 @@ static void post_store(struct store *store)
     const char *origin = config->origin != NULL ? config->origin->config.name : NULL;
     const char *external = config->is_external ? "other.API" : NULL;
     char subjects[40];
-    (void)snprintf(subjects, sizeof(subjects), "%s.>", config->name);
+    (void)snprintf(subjects, sizeof(subjects), "%.37s.>", config->name);
     while (config->max_age_ns > 0 && store->count > 0 &&
            store->messages[0].at_ns + config->max_age_ns <= world.at_ns) {
         drop(store, 0);
