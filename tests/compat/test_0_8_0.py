@@ -74,7 +74,8 @@ class Journals(test_released.Case):
         self.assert_resumed_at("failover.journal", "holes.ORDERS", "holes.JOBS", "holes-first.KV_PREFS", "unbridge-gets.KV_PREFS")
 
     def test_an_evacuation_is_resumed_at_its_own_steps(self):
-        self.assert_resumed_at("evacuate.journal", "shed-leaders.ORDERS", "drain-origin.ORDERS", "await-pulls.ORDERS", "carry.ORDERS_MIRROR")
+        self.assert_resumed_at("evacuate.journal", "shed-leaders.ORDERS", "drain-origin.ORDERS", "await-pulls.ORDERS",
+                               "carry.ORDERS_MIRROR")
 
 
 class Bucket(test_released.Case):
