@@ -27,10 +27,11 @@ static const char *const role_words[] = {"primary", "standby", "arbiter"};
 static const struct name_table roles = {role_words, ARRAY_COUNT(role_words)};
 
 #define FROM(key, member, from, text)                                                              \
-    {                                                                                              \
-        .name = key, .kind = KIND_SECRET, .source = from, .offset = AT(config_login, member),      \
-        .help = text                                                                               \
-    }
+    {.name = key,                                                                                  \
+     .kind = KIND_SECRET,                                                                          \
+     .source = from,                                                                               \
+     .offset = AT(config_login, member),                                                           \
+     .help = text}
 
 static const struct config_key login_keys[] = {
     FROM("user", user, SECRET_INLINE, "user name"),
@@ -148,10 +149,12 @@ static const struct config_map shared_nats_map = {"nats", nats_keys + REGION_ONL
                                                   sizeof(struct config_nats)};
 
 #define TIMING(type, key, member, low, high, text)                                                 \
-    {                                                                                              \
-        .name = key, .kind = KIND_DURATION, .offset = AT(type, timing.member), .least = low,       \
-        .most = high, .help = text                                                                 \
-    }
+    {.name = key,                                                                                  \
+     .kind = KIND_DURATION,                                                                        \
+     .offset = AT(type, timing.member),                                                            \
+     .least = low,                                                                                 \
+     .most = high,                                                                                 \
+     .help = text}
 #define TIMINGS(type)                                                                              \
     TIMING(type, "interval", interval_ns, 250 * NS_PER_MS, NS_PER_MINUTE,                          \
            "how often to probe (1s)"),                                                             \
@@ -303,10 +306,11 @@ static const struct config_map gate_map = {"gate", gate_keys, ARRAY_COUNT(gate_k
                                            sizeof(struct config_gate)};
 
 #define OBJECTIVE(key, member, text)                                                               \
-    {                                                                                              \
-        .name = key, .kind = KIND_DURATION, .offset = AT(config_objectives, member),               \
-        .least = NS_PER_S, .help = text                                                            \
-    }
+    {.name = key,                                                                                  \
+     .kind = KIND_DURATION,                                                                        \
+     .offset = AT(config_objectives, member),                                                      \
+     .least = NS_PER_S,                                                                            \
+     .help = text}
 
 static const struct config_key objective_keys[] = {
     OBJECTIVE("api_rto", api_rto_ns, "time until the applications must work again (5m)"),
@@ -324,11 +328,11 @@ static const struct config_map objectives_map = {
     "objectives", objective_keys, ARRAY_COUNT(objective_keys), sizeof(struct config_objectives)};
 
 #define STEPS(type)                                                                                \
-    {                                                                                              \
-        .name = "steps", .kind = KIND_ROWS, .offset = AT(type, steps.list),                        \
-        .map = &config_step_map,                                                                   \
-        .help = "your own commands, HTTP calls and approvals in this verb's plans, at most 32"     \
-    }
+    {.name = "steps",                                                                              \
+     .kind = KIND_ROWS,                                                                            \
+     .offset = AT(type, steps.list),                                                               \
+     .map = &config_step_map,                                                                      \
+     .help = "your own commands, HTTP calls and approvals in this verb's plans, at most 32"}
 
 static const struct config_key move_keys[] = {STEPS(config_move)};
 static const struct config_map switchover_map = {"switchover", move_keys, ARRAY_COUNT(move_keys),
@@ -548,10 +552,11 @@ static const struct config_map routing_control_map = {"routing_controls", routin
                                                       sizeof(struct config_routing_control)};
 
 #define PROVIDER_FROM(key, member, from, text)                                                     \
-    {                                                                                              \
-        .name = key, .kind = KIND_SECRET, .source = from, .offset = AT(config_provider, member),   \
-        .help = text                                                                               \
-    }
+    {.name = key,                                                                                  \
+     .kind = KIND_SECRET,                                                                          \
+     .source = from,                                                                               \
+     .offset = AT(config_provider, member),                                                        \
+     .help = text}
 
 static const struct config_key provider_keys[] = {
     {.name = "name",
@@ -902,9 +907,7 @@ static const char *const event_words[] = {"verdict", "blind", "run",  "return", 
 const struct name_table config_webhook_events = {event_words, ARRAY_COUNT(event_words)};
 
 #define SECRET_IN(type, key, member, from, text)                                                   \
-    {                                                                                              \
-        .name = key, .kind = KIND_SECRET, .source = from, .offset = AT(type, member), .help = text \
-    }
+    {.name = key, .kind = KIND_SECRET, .source = from, .offset = AT(type, member), .help = text}
 
 static const struct config_key webhook_header_keys[] = {
     {.name = "name",
@@ -1005,9 +1008,7 @@ static const struct config_map cost_map = {"cost", cost_keys, ARRAY_COUNT(cost_k
                                            sizeof(struct config_cost)};
 
 #define SECTION(key, member, table, text)                                                          \
-    {                                                                                              \
-        .name = key, .kind = KIND_MAP, .offset = AT(config, member), .map = &(table), .help = text \
-    }
+    {.name = key, .kind = KIND_MAP, .offset = AT(config, member), .map = &(table), .help = text}
 
 static const struct config_key top_keys[] = {
     {.name = "version",

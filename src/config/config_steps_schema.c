@@ -11,9 +11,7 @@
 
 #define AT(type, member) offsetof(struct type, member)
 #define FROM(type, key, member, from, text)                                                        \
-    {                                                                                              \
-        .name = key, .kind = KIND_SECRET, .source = from, .offset = AT(type, member), .help = text \
-    }
+    {.name = key, .kind = KIND_SECRET, .source = from, .offset = AT(type, member), .help = text}
 
 static const char *const method_words[] = {"POST", "GET", "PUT", "PATCH", "DELETE"};
 const struct name_table config_http_methods = {method_words, ARRAY_COUNT(method_words)};

@@ -366,8 +366,8 @@ void gate_report_streams(const struct gate_store *store, const struct gate_repli
     }
 }
 
-static const char *const mark_names[] = {
-    [GATE_MARK_FENCED] = GATE_LINKS "/fenced", [GATE_MARK_STOPPING] = "stopping"};
+static const char *const mark_names[] = {[GATE_MARK_FENCED] = GATE_LINKS "/fenced",
+                                         [GATE_MARK_STOPPING] = "stopping"};
 
 bool gate_is_marked(const struct gate_store *store, enum gate_mark mark)
 {

@@ -100,7 +100,7 @@ static int compare(const void *a, const void *b)
 static const char *put_set(struct draft *draft, const struct config_list *list, bool is_name)
 {
     const char *const *values = list->rows;
-    char(*sorted)[VALUE_BYTES] = calloc(list->count + 1, sizeof(*sorted));
+    char (*sorted)[VALUE_BYTES] = calloc(list->count + 1, sizeof(*sorted));
     struct strbuf *out = new_text(draft);
     for (size_t i = 0; sorted != NULL && i < list->count; i++) {
         write_value(sorted[i], values[i], is_name);

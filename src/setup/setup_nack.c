@@ -42,18 +42,10 @@ struct field {
     const struct field *fields;
 };
 
-#define FIELD(from, to)                                                                            \
-    {                                                                                              \
-        .member = (from), .name = (to)                                                             \
-    }
-#define FIELD_AS(from, to, as)                                                                     \
-    {                                                                                              \
-        .member = (from), .name = (to), .kind = (as)                                               \
-    }
+#define FIELD(from, to) {.member = (from), .name = (to)}
+#define FIELD_AS(from, to, as) {.member = (from), .name = (to), .kind = (as)}
 #define FIELD_WITH(from, to, as, table)                                                            \
-    {                                                                                              \
-        .member = (from), .name = (to), .kind = (as), .fields = (table)                            \
-    }
+    {.member = (from), .name = (to), .kind = (as), .fields = (table)}
 
 static const struct field transform_fields[] = {FIELD("src", "source"), FIELD("dest", "dest"), {0}};
 static const struct field external_fields[] = {

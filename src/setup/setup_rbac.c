@@ -26,8 +26,8 @@ enum identity {
     OPERATOR
 };
 
-static const char *const role_names[] = {
-    [VIEW] = "farshore-view", [OPERATOR] = "farshore-operator"};
+static const char *const role_names[] = {[VIEW] = "farshore-view",
+                                         [OPERATOR] = "farshore-operator"};
 
 enum scope {
     CLUSTER,

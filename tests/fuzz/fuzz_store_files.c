@@ -77,8 +77,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static const char config[] =
         "{\"retention\":\"workqueue\",\"subject_transform\":{\"src\":\"*.>\",\"dest\":\"$1.>\"}}";
     /* One proposal with the subject "a.b", so that the transform of a fuzzed config is applied. */
-    static const uint8_t append[78] = {
-        [40] = 1, [42] = 32, [47] = 4, [64] = 3, [66] = 'a', [67] = '.', [68] = 'b'};
+    static const uint8_t append[78] = {[40] = 1,   [42] = 32,  [47] = 4,  [64] = 3,
+                                       [66] = 'a', [67] = '.', [68] = 'b'};
     char root[] = "/tmp/farshore-fuzz-XXXXXX", meta[FILE_PATH_BYTES], *text = NULL, *rest = NULL;
     size_t length = 0, names = 0;
     if (size == 0) {

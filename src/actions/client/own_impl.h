@@ -70,8 +70,8 @@ static inline size_t own_edit_count(const struct own_variant *variant)
 /* The prefix of the names of a stream's copies; NULL for the lock bucket. */
 static inline const char *own_copy_prefix(enum own_stream which)
 {
-    static const char *const prefixes[OWN_STREAM_COUNT] = {
-        [OWN_STATE] = OWN_STATE_COPY, [OWN_JOURNAL] = OWN_JOURNAL_COPY};
+    static const char *const prefixes[OWN_STREAM_COUNT] = {[OWN_STATE] = OWN_STATE_COPY,
+                                                           [OWN_JOURNAL] = OWN_JOURNAL_COPY};
     return prefixes[which];
 }
 

@@ -231,8 +231,8 @@ static void serve(struct stream_bridge *bridge, size_t index, size_t *fillers, s
 {
     struct bridged_consumer *consumer = &bridge->consumers[index];
     struct pull_bridge *pulls = &consumer->pulls;
-    const char *const streams[] = {
-        [BRIDGE_INTERIM] = bridge->options.interim, [BRIDGE_COPY] = bridge->options.stream};
+    const char *const streams[] = {[BRIDGE_INTERIM] = bridge->options.interim,
+                                   [BRIDGE_COPY] = bridge->options.stream};
     char inbox[NATS_SUBJECT_BYTES];
     int64_t now_ns = clock_mono_ns();
     for (strbuf_reset(body); pull_bridge_next(pulls, now_ns, bridge->rtt_ns, inbox, body);
@@ -310,7 +310,7 @@ static enum fs_status connect_bridge(struct stream_bridge *bridge, struct err *e
     bool is_of_gets = options->kind == BRIDGE_OF_GETS;
     size_t count = is_of_gets ? SUB_GETS_BY_BODY + 1 : SUB_FILLERS + bridge->count;
     struct nats_subscription *subscriptions = calloc(count, sizeof(*subscriptions));
-    char(*subjects)[NATS_SUBJECT_BYTES] = calloc(count, sizeof(*subjects));
+    char (*subjects)[NATS_SUBJECT_BYTES] = calloc(count, sizeof(*subjects));
     struct nats_conn *conn = NULL;
     if (subscriptions == NULL || subjects == NULL) {
         free(subscriptions);

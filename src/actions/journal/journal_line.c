@@ -17,14 +17,8 @@ const struct name_table names_outcome = {outcomes, 3};
 static const char *const step_states[] = {"NOT STARTED", "UNSURE", "DONE"};
 const struct name_table names_step_state = {step_states, 3};
 
-#define HEAD(name, member)                                                                         \
-    {                                                                                              \
-        name, offsetof(struct journal_head, member), false                                         \
-    }
-#define STEP(member, is_raw)                                                                       \
-    {                                                                                              \
-#member, offsetof(struct plan_step, member), is_raw                                        \
-    }
+#define HEAD(name, member) {name, offsetof(struct journal_head, member), false}
+#define STEP(member, is_raw) {#member, offsetof(struct plan_step, member), is_raw}
 
 const struct journal_member journal_head_members[] = {
     HEAD("run", run),

@@ -100,14 +100,16 @@ const struct state_table kube_list_table = {
         COLUMN("namespace", ref.namespace, STATE_TEXT), COLUMN("name", ref.name, STATE_TEXT)
 
 #define OBJECT_TABLE(number, body, store)                                                          \
-    {                                                                                              \
-        .id = (number), .name = "kube_" #body, .parent = &kube_cluster_table,                      \
-        FIELDS(body##_columns), .is_array = true, .row_bytes = sizeof(ROW),                        \
-        .rows_at = offsetof(struct kube_cluster_row, stores[store].rows),                          \
-        .count_at = offsetof(struct kube_cluster_row, stores[store].count),                        \
-        .capacity_at = offsetof(struct kube_cluster_row, stores[store].capacity),                  \
-        .most = KUBE_OBJECTS_MOST                                                                  \
-    }
+    {.id = (number),                                                                               \
+     .name = "kube_" #body,                                                                        \
+     .parent = &kube_cluster_table,                                                                \
+     FIELDS(body##_columns),                                                                       \
+     .is_array = true,                                                                             \
+     .row_bytes = sizeof(ROW),                                                                     \
+     .rows_at = offsetof(struct kube_cluster_row, stores[store].rows),                             \
+     .count_at = offsetof(struct kube_cluster_row, stores[store].count),                           \
+     .capacity_at = offsetof(struct kube_cluster_row, stores[store].capacity),                     \
+     .most = KUBE_OBJECTS_MOST}
 
 #define ROW struct evt_kube_node
 static const struct state_field node_columns[] = {

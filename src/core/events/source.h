@@ -61,10 +61,7 @@ extern const struct state_table region_table, server_table, stream_table, mirror
 
 #define BODY(member) .body_bytes = sizeof(((struct event *)NULL)->u.member)
 #define AT(member) offsetof(struct event, u.member)
-#define FIELD(key, member, ...)                                                                    \
-    {                                                                                              \
-        .name = (key), .offset = AT(member), __VA_ARGS__                                           \
-    }
+#define FIELD(key, member, ...) {.name = (key), .offset = AT(member), __VA_ARGS__}
 
 #define TEXT(key, member) FIELD(key, member, .kind = FIELD_TEXT)
 #define BOOL(key, member) FIELD(key, member, .kind = FIELD_BOOL)
@@ -105,9 +102,7 @@ extern const struct name_table names_tri; /* of enum tri */
 /* ---- fields of tables: the key, then a member of the struct that the macro ROW names ---- */
 
 #define COLUMN_OF(key, member, of_kind, ...)                                                       \
-    {                                                                                              \
-        .name = (key), .offset = offsetof(ROW, member), .kind = (of_kind), __VA_ARGS__             \
-    }
+    {.name = (key), .offset = offsetof(ROW, member), .kind = (of_kind), __VA_ARGS__}
 
 #define COLUMN(key, member, kind) COLUMN_OF(key, member, kind, .count = 1)
 #define COLUMN_ARRAY(key, member, kind, length) COLUMN_OF(key, member, kind, .count = (length))

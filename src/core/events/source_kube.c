@@ -458,10 +458,12 @@ static const struct event_field secret_store_fields[] = {
 };
 
 #define KUBE_EVENT(of_type, body, function)                                                        \
-    {                                                                                              \
-        .type = (of_type), .name = "kube_" #body, BODY(kube_##body), FIELDS(body##_fields),        \
-        .apply = (function), .is_apart = true                                                      \
-    }
+    {.type = (of_type),                                                                            \
+     .name = "kube_" #body,                                                                        \
+     BODY(kube_##body),                                                                            \
+     FIELDS(body##_fields),                                                                        \
+     .apply = (function),                                                                          \
+     .is_apart = true}
 
 static const struct event_info events[] = {
     KUBE_EVENT(EVT_KUBE_CONFIG, config, apply_config),

@@ -58,10 +58,7 @@ static bool is_id(const char *text)
     return digits == APPROVAL_ID_DIGITS;
 }
 
-#define TEXT(key, member)                                                                          \
-    {                                                                                              \
-        key, JSON_AS_TEXT(struct approval_value, member)                                           \
-    }
+#define TEXT(key, member) {key, JSON_AS_TEXT(struct approval_value, member)}
 
 static const struct json_field decision_fields[] = {
     TEXT("by", decision.by),

@@ -83,7 +83,7 @@ struct guard {
     GUARD(readiness)                                                                               \
     GUARD(journal)                                                                                 \
     GUARD(verify)                                                                                  \
-    GUARD(return )                                                                                 \
+    GUARD(return)                                                                                  \
     GUARD(steering)                                                                                \
     GUARD(expiry)                                                                                  \
     GUARD(quorum)                                                                                  \

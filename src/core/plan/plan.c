@@ -183,7 +183,7 @@ static void refuse_if_already_failed_over(const struct plan_ctx *ctx)
 static void add_steps(struct plan_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    void (*add_own)(struct plan_ctx * ctx) = plan->strategy->planner->add_steps[plan->verb];
+    void (*add_own)(struct plan_ctx *ctx) = plan->strategy->planner->add_steps[plan->verb];
     if (plan->is_virtual) {
         plan_add_virtual(ctx);
     } else if (add_own != NULL) {

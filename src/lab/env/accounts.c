@@ -16,8 +16,11 @@
 
 #define FURTHER_ACCOUNT(n)                                                                         \
     {                                                                                              \
-        .name = "APP" #n, .app_user = "app" #n, .observe_user = "observe" #n,                      \
-        .link_user = "link" #n, .origin_count = 1,                                                 \
+        .name = "APP" #n,                                                                          \
+        .app_user = "app" #n,                                                                      \
+        .observe_user = "observe" #n,                                                              \
+        .link_user = "link" #n,                                                                    \
+        .origin_count = 1,                                                                         \
         .origins = {{.stream = "EVENTS",                                                           \
                      .subject = "app" #n ".>",                                                     \
                      .published = "app" #n ".event",                                               \

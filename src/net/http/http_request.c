@@ -11,7 +11,7 @@
 static size_t token_length(const char *text, const char *end)
 {
     const char *at = text;
-    while (at<end && * at> ' ' && *at <= '~') {
+    while (at < end && *at > ' ' && *at <= '~') {
         at++;
     }
     return (size_t)(at - text);

@@ -282,8 +282,8 @@ bool cloudflare_is_same_balancer(const struct record_set *before, const struct r
 {
     struct json_span old = balancer_of(before);
     struct json_span new = balancer_of(now);
-    bool is_same = old.length > 0 &&
-                   old.length == new.length &&memcmp(old.text, new.text, old.length) == 0 &&
+    bool is_same = old.length > 0 && old.length == new.length &&
+                   memcmp(old.text, new.text, old.length) == 0 &&
                    before->value_count == now->value_count;
     for (size_t i = 0; is_same && i < now->value_count; i++) {
         is_same = strcmp(before->values[i], now->values[i]) == 0;

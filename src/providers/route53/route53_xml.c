@@ -41,10 +41,11 @@ struct xml_field {
 };
 
 #define XML_FIELD(in, element, member, raw)                                                        \
-    {                                                                                              \
-        .parent = (in), .name = (element), .offset = offsetof(struct route53_answer, member),      \
-        .bytes = sizeof(((struct route53_answer *)0)->member), .is_raw = (raw)                     \
-    }
+    {.parent = (in),                                                                               \
+     .name = (element),                                                                            \
+     .offset = offsetof(struct route53_answer, member),                                            \
+     .bytes = sizeof(((struct route53_answer *)0)->member),                                        \
+     .is_raw = (raw)}
 
 static const struct xml_field xml_fields[] = {
     XML_FIELD("Error", "Code", code, false),

@@ -43,7 +43,7 @@ static void put_streams(struct json_out *out, const struct plan *plan)
         json_text(out, "recipe",
                   stream->naming.emptied != EMPTY_NOT_CHOSEN ? "empty"
                   : stream->is_promoted                      ? NULL
-                  : stream->is_relocated                     ? "move"
+                  : stream->is_relocated ? "move"
                                          : name_of(&names_plan_recipe, stream->recipe));
         put_loss(out, stream->loss.is_known, stream->loss.low, stream->loss.high);
         json_int_or_null(out, "holes", stream->holes >= 0, stream->holes);

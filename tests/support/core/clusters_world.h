@@ -7,10 +7,7 @@
 #include "farshore/core/views/view_kube.h"
 #include "world.h"
 
-#define SHOP(region, kind, name)                                                                   \
-    {                                                                                              \
-        (region), (kind), "shop", (name)                                                           \
-    }
+#define SHOP(region, kind, name) {(region), (kind), "shop", (name)}
 #define POST(world, of_type, body, ...)                                                            \
     world_post((world), &(struct event){.type = (of_type), .u.body = {__VA_ARGS__}})
 

@@ -20,10 +20,7 @@ extern struct world world;
     "\"max_age\":31536000000000000,\"duplicate_window\":300000000000,\"future\":{\"a\":[1e3]}}"
 
 /* A row of plan_facts.consumers: this stream told them. */
-#define ASKED(name)                                                                                \
-    {                                                                                              \
-        .account = "APP", .stream = (name)                                                         \
-    }
+#define ASKED(name) {.account = "APP", .stream = (name)}
 
 /* What the streams tell of their consumers: none reads a mirror. */
 extern const struct plan_facts plan_world_told;

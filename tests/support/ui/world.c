@@ -519,7 +519,7 @@ void world_act(struct world *world, enum act_state state)
                                                    .index = i,
                                                    .title = ids[i],
                                                    .state = !is_running || i < 2 ? ACT_STEP_DONE
-                                                            : i == 2             ? ACT_STEP_RUNNING
+                                                            : i == 2 ? ACT_STEP_RUNNING
                                                                      : ACT_STEP_NOT_STARTED}});
     }
     world_put(world, (struct event){.type = EVT_LOCK,

@@ -134,11 +134,11 @@ struct json_field {
 /* offsetof() that does not compile unless the member has the type that `pointer` points to. */
 /* NOLINTBEGIN(bugprone-macro-parentheses): types and member names cannot be parenthesised */
 #define JSON_OFFSET(type, member, pointer)                                                         \
-    _Generic(&((type *)NULL)->member, pointer : offsetof(type, member))
+    _Generic(&((type *)NULL)->member, pointer: offsetof(type, member))
 #define JSON_SCALAR(as, type, member, pointer)                                                     \
     .kind = (as), .offset = JSON_OFFSET(type, member, pointer)
 #define JSON_CHARS(as, type, member)                                                               \
-    JSON_SCALAR(as, type, member, char(*)[sizeof(((type *)NULL)->member)]),                        \
+    JSON_SCALAR(as, type, member, char (*)[sizeof(((type *)NULL)->member)]),                       \
         .bytes = sizeof(((type *)NULL)->member)
 /* NOLINTEND(bugprone-macro-parentheses) */
 

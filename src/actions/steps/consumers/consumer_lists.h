@@ -26,10 +26,7 @@ struct consumer_list {
     struct listed_consumer *rows;
     size_t count;
 };
-#define CONSUMER_LIST_UNREAD                                                                       \
-    {                                                                                              \
-        .mutex = PTHREAD_MUTEX_INITIALIZER                                                         \
-    }
+#define CONSUMER_LIST_UNREAD {.mutex = PTHREAD_MUTEX_INITIALIZER}
 
 /* Read the list, unless that was tried before. All calls for one list name the same stream. */
 void consumer_list_read(struct consumer_list *list, struct api *api, const char *region,
@@ -52,10 +49,10 @@ struct consumer_lists {
     pthread_rwlock_t turn;
 };
 #define CONSUMER_LISTS_UNREAD                                                                      \
-    {                                                                                              \
-        .own = CONSUMER_LIST_UNREAD, .interim = CONSUMER_LIST_UNREAD,                              \
-        .mutex = PTHREAD_MUTEX_INITIALIZER, .turn = PTHREAD_RWLOCK_INITIALIZER                     \
-    }
+    {.own = CONSUMER_LIST_UNREAD,                                                                  \
+     .interim = CONSUMER_LIST_UNREAD,                                                              \
+     .mutex = PTHREAD_MUTEX_INITIALIZER,                                                           \
+     .turn = PTHREAD_RWLOCK_INITIALIZER}
 
 /* The STREAM.INFO of the step's stream; an empty span if it did not respond. */
 struct json_span consumer_lists_stream(struct consumer_lists *lists, struct step_ctx *ctx);

@@ -132,11 +132,14 @@ static enum fs_status execute_custom(struct step_ctx *ctx, struct api_reply *rep
 }
 
 #define CUSTOM_OPS                                                                                 \
-    {                                                                                              \
-        .check = check_custom, .execute = execute_custom, .render = step_fill_later,               \
-        .cleanup = close_call, .is_one_request = true, .is_never_retried = true,                   \
-        .is_checked_once = true, .state_bytes = sizeof(struct step_custom)                         \
-    }
+    {.check = check_custom,                                                                        \
+     .execute = execute_custom,                                                                    \
+     .render = step_fill_later,                                                                    \
+     .cleanup = close_call,                                                                        \
+     .is_one_request = true,                                                                       \
+     .is_never_retried = true,                                                                     \
+     .is_checked_once = true,                                                                      \
+     .state_bytes = sizeof(struct step_custom)}
 
 const struct step_ops step_ops_command = CUSTOM_OPS;
 const struct step_ops step_ops_http = CUSTOM_OPS;

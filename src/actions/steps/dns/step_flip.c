@@ -365,7 +365,7 @@ static void remember_results(struct flip_ctx *flip)
     struct flip_history history = {0};
     struct strbuf stored;
     flip_history_add(&history, json_span_text(step_own_value(flip->ctx, FLIP_HISTORY_VALUE)));
-    char(*digests)[FLIP_DIGEST_BYTES] = calloc(history.count + 1, sizeof(*digests));
+    char (*digests)[FLIP_DIGEST_BYTES] = calloc(history.count + 1, sizeof(*digests));
     for (size_t i = 0; digests != NULL && i < history.count; i++) {
         const struct record_set *set = &history.entries[i].change.before;
         for (size_t k = 0; k < flip->sets.count; k++) {

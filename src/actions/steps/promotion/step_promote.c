@@ -671,10 +671,11 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
 }
 
 #define PROMOTION_OPS                                                                              \
-    {                                                                                              \
-        .check = check_promotion, .execute = promote, .timeout_ns = 20 * NS_PER_S,                 \
-        .is_one_request = true, .state_bytes = sizeof(struct step_promotion)                       \
-    }
+    {.check = check_promotion,                                                                     \
+     .execute = promote,                                                                           \
+     .timeout_ns = 20 * NS_PER_S,                                                                  \
+     .is_one_request = true,                                                                       \
+     .state_bytes = sizeof(struct step_promotion)}
 
 const struct step_ops step_ops_promote = PROMOTION_OPS;
 const struct step_ops step_ops_open_restored = PROMOTION_OPS;

@@ -11,10 +11,7 @@
 
 #define MB INT64_C(1000000)
 #define RATE (12 * MB)
-#define MOVE(region, size)                                                                         \
-    {                                                                                              \
-        .to = (region), .bytes = (size), .is_move = true                                           \
-    }
+#define MOVE(region, size) {.to = (region), .bytes = (size), .is_move = true}
 
 static struct link_pace *pace;
 static int64_t now_ns;

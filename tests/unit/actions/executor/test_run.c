@@ -522,8 +522,8 @@ static void every_fence_that_can_still_arrive_is_reported(void **state)
         {.kind = DO_DRAIN, .id = "drain.B", .account = "APP", .stream = "B", .is_read = true},
         {.kind = DO_PROMOTE, .id = "promote.B", .account = "APP", .stream = "MB"},
     };
-    struct journal_step known[6] = {
-        [0] = {.state = STEP_UNSURE, .sent = 1}, [3] = {.state = STEP_UNSURE, .sent = 1}};
+    struct journal_step known[6] = {[0] = {.state = STEP_UNSURE, .sent = 1},
+                                    [3] = {.state = STEP_UNSURE, .sent = 1}};
     const struct journal_state story = {.steps = known, .step_count = 6};
     const struct run_options options = {
         .steps = steps, .step_count = 6, .logged = &story, .is_aborting = true};

@@ -9,9 +9,7 @@
 #include "farshore/base/strbuf.h"
 
 #define STEP(of_kind, of_id, of_stream)                                                            \
-    {                                                                                              \
-        .kind = (of_kind), .id = (of_id), .account = "APP", .stream = (of_stream)                  \
-    }
+    {.kind = (of_kind), .id = (of_id), .account = "APP", .stream = (of_stream)}
 
 /* Each step's lane as a digit; a blank between batches, and a bar between stages. */
 static void assert_graph(const struct plan_step *steps, size_t count, const char *expected)
@@ -93,12 +91,10 @@ static void every_comparison_ends_before_the_first_fence(void **state)
 }
 
 #define KUBE(of_kind, more)                                                                        \
-    {                                                                                              \
-        .kind = (of_kind), .id = "kube-step.shop/web",                                             \
-        .body =                                                                                    \
-            "{\"api\":\"a/v1\",\"resource\":\"r\",\"namespace\":\"shop\",\"name\":\"web\"" more    \
-            "}"                                                                                    \
-    }
+    {.kind = (of_kind),                                                                            \
+     .id = "kube-step.shop/web",                                                                   \
+     .body =                                                                                       \
+         "{\"api\":\"a/v1\",\"resource\":\"r\",\"namespace\":\"shop\",\"name\":\"web\"" more "}"}
 
 /* PHASE@POSITION of each Kubernetes step; "?" marks an optional one, and "!" one that needs the streams. */
 static void assert_phases(const struct plan_step *steps, size_t count, const char *expected)

@@ -123,11 +123,15 @@ static enum fs_status judge(void *context, size_t step, bool *is_of_stream, stru
 }
 
 #define STEP(of_kind, name, ...)                                                                   \
-    {                                                                                              \
-        .kind = (of_kind), .id = name, .account = "APP", .stream = "S", .consumer = name,          \
-        .subject = "create." name, .body = "{\"config\":{\"durable_name\":\"" name "\"}}",         \
-        .values = {__VA_ARGS__}, .value_count = 1                                                  \
-    }
+    {.kind = (of_kind),                                                                            \
+     .id = name,                                                                                   \
+     .account = "APP",                                                                             \
+     .stream = "S",                                                                                \
+     .consumer = name,                                                                             \
+     .subject = "create." name,                                                                    \
+     .body = "{\"config\":{\"durable_name\":\"" name "\"}}",                                       \
+     .values = {__VA_ARGS__},                                                                      \
+     .value_count = 1}
 #define CONSUMER(name) STEP(DO_CONSUMER, name, {"start_seq", "1"})
 #define OF_INTERIM(kind, name, interim) STEP(kind, name, {PLAN_INTERIM, "\"" interim "\""})
 /* It stands for the DNS flip: a step that is no consumer's, and that needs only a reply. */

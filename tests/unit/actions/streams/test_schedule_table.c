@@ -11,7 +11,7 @@
 
 #define MESSAGE(number, on, text)                                                                  \
     ((struct stream_message){.seq = (uint64_t)(number),                                            \
-                             .at_ns = (number)*NS_PER_S,                                           \
+                             .at_ns = (number) * NS_PER_S,                                         \
                              .subject = (on),                                                      \
                              .headers = (text),                                                    \
                              .header_bytes = sizeof(text)})

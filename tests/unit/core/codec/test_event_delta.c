@@ -274,7 +274,7 @@ static void kinds_beyond_the_limit_are_complete_lines(void **state)
     (void)state;
     size_t count = 3 * DELTA_KINDS;
     struct event *events = calloc(count, sizeof(*events));
-    char(*names)[16] = calloc(count, sizeof(*names));
+    char (*names)[16] = calloc(count, sizeof(*names));
     struct strbuf lines;
     struct event_delta *delta = event_delta_create(alloc_heap());
     strbuf_init(&lines, alloc_heap());
@@ -318,7 +318,7 @@ static void texts_are_kept_up_to_their_limit(void **state)
     (void)state;
     size_t count = 2 * DELTA_TEXTS_BYTES / DELTA_TEXT_BYTES;
     struct event *events = calloc(2 * count, sizeof(*events));
-    char(*names)[16] = calloc(count, sizeof(*names));
+    char (*names)[16] = calloc(count, sizeof(*names));
     char *text = malloc(DELTA_TEXT_BYTES);
     struct strbuf lines;
     struct event_delta *delta = event_delta_create(alloc_heap());

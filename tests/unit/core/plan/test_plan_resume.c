@@ -9,18 +9,20 @@
 #include "support/core/plan_world.h"
 
 #define STEP_RESTORE                                                                               \
-    {                                                                                              \
-        .kind = DO_RESTORE, .id = "restore.ORDERS", .account = "APP", .stream = "ORDERS_MIRROR",   \
-        .region = "rg2",                                                                           \
-        .body = "{\"config\":{\"name\":\"ORDERS_MIRROR\",\"subjects\":[\"_RESTORED.x\"]},"         \
-                "\"state\":{state}}"                                                               \
-    }
+    {.kind = DO_RESTORE,                                                                           \
+     .id = "restore.ORDERS",                                                                       \
+     .account = "APP",                                                                             \
+     .stream = "ORDERS_MIRROR",                                                                    \
+     .region = "rg2",                                                                              \
+     .body = "{\"config\":{\"name\":\"ORDERS_MIRROR\",\"subjects\":[\"_RESTORED.x\"]},"            \
+             "\"state\":{state}}"}
 #define STEP_GIVE                                                                                  \
-    {                                                                                              \
-        .kind = DO_OPEN_RESTORED, .id = "open.ORDERS", .account = "APP",                           \
-        .stream = "ORDERS_MIRROR", .region = "rg2",                                                \
-        .body = "{\"name\":\"ORDERS_MIRROR\",\"subjects\":[\"orders.*\"]}"                         \
-    }
+    {.kind = DO_OPEN_RESTORED,                                                                     \
+     .id = "open.ORDERS",                                                                          \
+     .account = "APP",                                                                             \
+     .stream = "ORDERS_MIRROR",                                                                    \
+     .region = "rg2",                                                                              \
+     .body = "{\"name\":\"ORDERS_MIRROR\",\"subjects\":[\"orders.*\"]}"}
 
 static void a_stream_without_its_mirror_is_told_by_its_steps(void **state)
 {

@@ -21,7 +21,7 @@
          .replicas = (count), .ready = (count), .images = "api:1", __VA_ARGS__)
 #define BACKUP(name, hours, ...)                                                                   \
     POST(EVT_KUBE_BACKUP, kube_backup, .ref = {"rg2", KUBE_BACKUP, "velero", name},                \
-         .location = "s3", .started_at_ns = world.at_ns - (hours)*HOUR_NS, __VA_ARGS__)
+         .location = "s3", .started_at_ns = world.at_ns - (hours) * HOUR_NS, __VA_ARGS__)
 #define CONFIGURE(...)                                                                             \
     POST(EVT_KUBE_CONFIG, kube_config, .interval_ns = 10 * NS_PER_S, .timeout_ns = 5 * NS_PER_S,   \
          .namespaces = "shop pay", .velero_namespace = "velero", .argocd_namespace = "argocd",     \

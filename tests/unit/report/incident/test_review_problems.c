@@ -354,9 +354,9 @@ static void the_list_has_each_incident_once_from_the_best_recording(void **state
     assert_null(incident_list_find(&list, 500 * NS_PER_S));
 }
 
-#define SPAN(start, end) .start_ns = (start)*NS_PER_S, .end_ns = (end)*NS_PER_S
+#define SPAN(start, end) .start_ns = (start) * NS_PER_S, .end_ns = (end) * NS_PER_S
 #define RECORDED(start, end)                                                                       \
-    .recording_start_ns = (start)*NS_PER_S, .recording_end_ns = (end)*NS_PER_S
+    .recording_start_ns = (start) * NS_PER_S, .recording_end_ns = (end) * NS_PER_S
 
 static void recordings_that_begin_during_an_outage_add_no_incident(void **state)
 {

@@ -6,7 +6,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/health/hold_keeper.h"
 
-#define MS(count) (1000 * NS_PER_S + (count)*NS_PER_MS) /* on both clocks */
+#define MS(count) (1000 * NS_PER_S + (count) * NS_PER_MS) /* on both clocks */
 
 static struct hold_keeper keeper;
 

@@ -12,10 +12,12 @@
 #include "support/core/dns_world.h"
 
 #define ROW(step_kind, step_phase, step_name)                                                      \
-    {                                                                                              \
-        .kind = (step_kind), .phase = (step_phase), .name = (step_name), .title = "t",             \
-        .body = "{}", .request = "r"                                                               \
-    }
+    {.kind = (step_kind),                                                                          \
+     .phase = (step_phase),                                                                        \
+     .name = (step_name),                                                                          \
+     .title = "t",                                                                                 \
+     .body = "{}",                                                                                 \
+     .request = "r"}
 
 static struct custom_step rows[] = {
     ROW(DO_HTTP, CUSTOM_AFTER_DNS, "page"), ROW(DO_COMMAND, CUSTOM_BEFORE_DNS, "db"),

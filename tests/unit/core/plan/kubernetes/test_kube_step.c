@@ -9,8 +9,7 @@
 
 #define BODY(namespace, name, more)                                                                \
     "{\"api\":\"a.io/v1\",\"resource\":\"applications\",\"namespace\":\"" namespace "\",\"name\":" \
-                                                                                    "\"" name      \
-                                                                                    "\"" more "}"
+    "\"" name "\"" more "}"
 #define PATH "/apis/a.io/v1/namespaces/shop/applications"
 
 static void assert_request(enum plan_kind kind, const char *policy, const char *expected)
