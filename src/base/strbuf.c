@@ -22,9 +22,14 @@
 /* Never written: every write is preceded by strbuf_reserve(), which allocates. */
 static char strbuf_empty[1];
 
+struct strbuf strbuf_make(const struct fs_alloc *alloc)
+{
+    return (struct strbuf){.alloc = alloc, .text = strbuf_empty};
+}
+
 void strbuf_init(struct strbuf *buf, const struct fs_alloc *alloc)
 {
-    *buf = (struct strbuf){.alloc = alloc, .text = strbuf_empty};
+    *buf = strbuf_make(alloc);
 }
 
 void strbuf_destroy(struct strbuf *buf)

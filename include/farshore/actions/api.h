@@ -73,6 +73,9 @@ struct api_reply {
 };
 void api_reply_end(struct api_reply *reply);
 
+/* Declare an empty reply that its scope frees. */
+#define API_REPLY(name) AUTO(api_reply_end) struct api_reply name = {0}
+
 /*
  * Send a read-only request to the JetStream API or the system account.
  *

@@ -14,6 +14,7 @@
 #include <sys/types.h>
 
 #include "farshore/base/err.h"
+#include "farshore/base/scope.h"
 #include "farshore/base/strbuf.h"
 
 #define FILE_PATH_BYTES 4096
@@ -70,6 +71,7 @@ bool file_write_at(int fd, int64_t offset, const void *bytes, size_t count);
 
 /* close(2) on an error path: keeps errno, and accepts -1. */
 void file_close(int fd);
+DEFINE_AUTO(file_close, int)
 
 /* A file that is written under a temporary name, so that a reader sees all of it or nothing. */
 struct file_draft {

@@ -4,7 +4,7 @@
 #ifndef FARSHORE_BASE_STATUS_H
 #define FARSHORE_BASE_STATUS_H
 
-enum fs_status {
+enum [[nodiscard]] fs_status {
     ST_OK = 0,
     ST_END,         /* nothing more to read; not an error */
     ST_AGAIN,       /* not now: a queue is full or a peer is slow */
@@ -18,5 +18,18 @@ enum fs_status {
     ST_REFUSED,     /* a peer rejected the request */
     ST_UNSUPPORTED, /* not supported by this build, server or terminal */
 };
+
+/*
+ * Make a call, and return its status from the calling function unless that is ST_OK. Whatever the
+ * function owns must be released by its scope (base/scope.h). A compound literal in the call ends
+ * with the TRY(), so the callee must keep no pointer to it.
+ */
+#define TRY(...)                                                                                   \
+    do {                                                                                           \
+        const enum fs_status tried_status = (__VA_ARGS__);                                         \
+        if (tried_status != ST_OK) {                                                               \
+            return tried_status;                                                                   \
+        }                                                                                          \
+    } while (false)
 
 #endif

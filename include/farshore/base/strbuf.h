@@ -11,6 +11,7 @@
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"
+#include "farshore/base/scope.h"
 #include "farshore/base/text.h"
 
 struct strbuf {
@@ -23,6 +24,14 @@ struct strbuf {
 
 void strbuf_init(struct strbuf *buf, const struct fs_alloc *alloc);
 void strbuf_destroy(struct strbuf *buf);
+
+/* An empty buffer, which has allocated nothing yet. */
+struct strbuf strbuf_make(const struct fs_alloc *alloc);
+
+/* Declare an empty buffer that its scope destroys: in an allocator, on the heap, or for a secret. */
+#define TEXT_BUF_IN(name, alloc) AUTO(strbuf_destroy) struct strbuf name = strbuf_make(alloc)
+#define TEXT_BUF(name) TEXT_BUF_IN(name, alloc_heap())
+#define SECRET_BUF(name) TEXT_BUF_IN(name, alloc_wiped())
 
 /* Empty it and keep its memory. */
 void strbuf_reset(struct strbuf *buf);
