@@ -13,12 +13,12 @@
 #include "farshore/config/config_schema.h"
 #include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/account_tier.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/wide.h"
 
 /* For farshore's buckets, its journal and the canary. */
 #define AMPLE_BYTES (INT64_C(128) << 20)
 #define AMPLE_STREAMS (OWN_STREAM_COUNT + 2)
-#define CODE_NO_JETSTREAM 10039
 
 void discovery_free(struct discovery *found)
 {
@@ -203,7 +203,7 @@ void discovery_take_limits(struct discovery_login *login, struct json_span info)
         int64_t replicas = (int64_t)i + 1, left = AMPLE_BYTES;
         const struct account_tier tier = account_tier_of(info, replicas);
         if (!account_tier_has_place(&tier, AMPLE_STREAMS) ||
-            json_u64(info, "error.err_code") == CODE_NO_JETSTREAM) {
+            json_u64(info, "error.err_code") == JS_ERR_NOT_ENABLED) {
             left = 0;
         } else if (tier.limit_bytes[0] >= 0) {
             int64_t unreserved = account_tier_reservable(&tier, &(struct reservations){0}, false);

@@ -32,6 +32,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/config/state_folder.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/scaling.h"
 #include "farshore/core/formats/stream_info.h"
@@ -49,12 +50,6 @@
 #define WORKERS 8 /* most of a mirror's time is the election of its leader */
 #define RESERVE_STEP "reserve"
 #define ORIGIN_CHANGED "the origin has changed or does not respond; run setup again"
-#define CODE_SERVER_FULL 10023
-#define CODE_TOO_MANY_STREAMS 10027
-#define CODE_ACCOUNT_FULL 10047
-#define CODE_STREAM_TOO_LARGE 10122
-#define CODE_NEEDS_MAX_BYTES 10113 /* the account allows no stream without that limit */
-#define CODE_NO_TIER 10120         /* the account has no limits for this number of replicas */
 
 struct step_texts {
     char id[32];
@@ -203,7 +198,7 @@ static enum fs_status change(struct mirror_ctx *ctx, const char *prefix, const c
     enum fs_status status = body == NULL ? remove_consumers(ctx, err) : ST_OK;
     status =
         status == ST_OK ? api_change(ctx->api, &ctx->right, &request, &ctx->reply, err) : status;
-    if (status == ST_OK && body != NULL && ctx->reply.code == CODE_NEEDS_MAX_BYTES) {
+    if (status == ST_OK && body != NULL && ctx->reply.code == JS_ERR_NEEDS_MAX_BYTES) {
         char limit[NUMBER_TEXT_BYTES];
         struct strbuf limited;
         number_print_u64(limit, stream_config_of_text(ctx->mirror->origin->config).max_bytes);
@@ -220,9 +215,9 @@ static enum fs_status change(struct mirror_ctx *ctx, const char *prefix, const c
 
 static bool is_out_of_storage(const struct api_reply *reply)
 {
-    return reply->code == CODE_SERVER_FULL || reply->code == CODE_ACCOUNT_FULL ||
-           reply->code == CODE_STREAM_TOO_LARGE ||
-           (reply->code == API_NO_PEERS && strstr(reply->text, "insufficient storage") != NULL);
+    return reply->code == JS_ERR_NO_RESOURCES || reply->code == JS_ERR_NO_STORAGE ||
+           reply->code == JS_ERR_MAX_BYTES_TOO_LARGE ||
+           (reply->code == JS_ERR_NO_PEERS && strstr(reply->text, "insufficient storage") != NULL);
 }
 
 /*
@@ -342,7 +337,7 @@ static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, bool is_empty,
     status = status == ST_OK ? change(ctx, JS_STREAM_CREATE, single.text, err) : status;
     strbuf_destroy(&single);
     if (status == ST_OK &&
-        (ctx->reply.code == CODE_NO_TIER || ctx->reply.code == CODE_TOO_MANY_STREAMS ||
+        (ctx->reply.code == JS_ERR_NO_TIER || ctx->reply.code == JS_ERR_MAX_STREAMS ||
          is_out_of_storage(&ctx->reply))) {
         return change(ctx, JS_STREAM_CREATE, config->text, err);
     }
@@ -382,8 +377,8 @@ static enum fs_status drop_if_orphaned(struct mirror_ctx *ctx, struct err *err)
     const struct api_request request = {.region = origin_route(ctx),
                                         .subject =
                                             JS_SUBJECT(JS_STREAM_INFO, ctx->mirror->origin->name)};
-    bool is_gone =
-        api_read(ctx->origin_api, &request, &reply, NULL) == ST_OK && reply.code == API_NO_STREAM;
+    bool is_gone = api_read(ctx->origin_api, &request, &reply, NULL) == ST_OK &&
+                   reply.code == JS_ERR_NO_STREAM;
     api_reply_end(&reply);
     const struct ready_stream found =
         is_gone ? read_stream(ctx, ctx->mirror->name) : (struct ready_stream){0};

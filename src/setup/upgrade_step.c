@@ -10,6 +10,7 @@
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/copy_compare.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/quiet_mirror.h"
@@ -189,7 +190,7 @@ static bool read_stream(struct api *api, const char *region, const char *name,
     bool is_read = api_read(api, &request, reply, NULL) == ST_OK;
     *out = is_read && reply->outcome == OUTCOME_OK ? stream_info_of(json_span_buf(&reply->body))
                                                    : (struct stream_info){0};
-    return is_read && (reply->code == API_NO_STREAM || (out->has_config && out->is_led));
+    return is_read && (reply->code == JS_ERR_NO_STREAM || (out->has_config && out->is_led));
 }
 
 struct upgrade_step upgrade_query(struct api *api, const struct setup_upgrade *row,

@@ -22,15 +22,12 @@
 #include "farshore/base/err.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/core/formats/drop.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/stream_ref.h"
 #include "farshore/net/nats_conn.h"
 
 #define API_WAIT_NS (5 * INT64_C(1000000000)) /* default reply timeout */
-#define API_LEADERLESS 10008                  /* err_code: this server knows no meta leader */
-#define API_NO_PEERS 10005                    /* code: the servers cannot place a stream */
-#define API_NO_STREAM 10059                   /* code: there is no such stream */
-#define API_NAME_IN_USE 10058                 /* code: a stream of that name has another config */
 
 struct lock;
 
@@ -201,7 +198,7 @@ struct api_call {
 /*
  * Delete a stream and create another of its name, so that the name is missing as briefly as possible.
  * Both intents are journaled before the delete, and both results after the create. The create is
- * repeated for a moment while the servers refuse it with API_NAME_IN_USE.
+ * repeated for a moment while the servers refuse it with JS_ERR_NAME_IN_USE.
  *
  * Returns  as api_change() for the create, whose reply this is. The delete may have been sent in any case.
  */

@@ -11,8 +11,6 @@
 #include "farshore/actions/api.h"
 #include "farshore/core/formats/promoted.h"
 
-#define API_SUBJECTS_OVERLAP 10065 /* code: another stream has one of the subjects */
-
 enum pair_reservation {
     PAIR_UNCHANGED,
     PAIR_RESERVE,

@@ -27,6 +27,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/write_probe_header.h"
 
 #define MAX_MSGS 16384
@@ -35,7 +36,7 @@
 #define CLOSE_MS 500
 #define POLL_NS (60 * NS_PER_MS)      /* between is_seen() polls while no reply has come */
 #define FIRST_POLL_NS (4 * NS_PER_MS) /* if no reply is expected; doubles up to POLL_NS */
-#define LEADER_REPLY_NS NS_PER_S      /* wait for the leader's reply after API_LEADERLESS */
+#define LEADER_REPLY_NS NS_PER_S      /* wait for the leader's reply after JS_ERR_NO_META_LEADER */
 #define PROMPT_LEADER_NS                                                                           \
     (100 * NS_PER_MS)                 /* the same, beyond two round trips, if none is expected */
 #define LEADERLESS_NS (10 * NS_PER_S) /* for so long after a full wait, none is expected */
@@ -240,7 +241,7 @@ static bool take_reply(struct pending_request *pending, const struct nats_event 
         reply->status = event->status;
     }
     reply->stored_seq = event->stored_seq;
-    if (!is_gathered) { /* after API_LEADERLESS, wait briefly for another reply */
+    if (!is_gathered) { /* after JS_ERR_NO_META_LEADER, wait briefly for another reply */
         int64_t others_ns =
             event->mono_ns + (pending->expects_no_leader ? PROMPT_LEADER_NS + 2 * pending->trip_ns
                                                          : LEADER_REPLY_NS);
@@ -253,7 +254,7 @@ static bool take_reply(struct pending_request *pending, const struct nats_event 
     }
     pending->replied_ns = pending->replies++ == 0 ? event->mono_ns : pending->replied_ns;
     return is_gathered ? pending->replies == pending->request->reply_count
-                       : reply->code != API_LEADERLESS;
+                       : reply->code != JS_ERR_NO_META_LEADER;
 }
 
 /* True when the event decides the outcome. */
@@ -390,7 +391,7 @@ static void note_reply(struct api *api, const struct pending_request *pending)
     int64_t took_ns = pending->replied_ns - pending->sent_ns;
     pthread_mutex_lock(&api->pool->mutex);
     link->is_unanswered = false;
-    if (pending->reply->code == API_LEADERLESS && !pending->expects_no_leader) {
+    if (pending->reply->code == JS_ERR_NO_META_LEADER && !pending->expects_no_leader) {
         api->pool->leaderless_until_ns = pending->replied_ns + LEADERLESS_NS;
     }
     if (took_ns > 0 && (link->round_trip_ns == 0 || took_ns < link->round_trip_ns)) {

@@ -15,6 +15,7 @@
 #include "farshore/base/wall_clock.h"
 #include "farshore/core/formats/canary.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/rehearsal.h"
 
@@ -75,7 +76,7 @@ static enum fs_status read_stream(struct api *api, const char *region, const cha
     const struct api_request request = {.region = region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, name)};
     enum fs_status status = api_send(api, &request, &reply, err);
-    if (status == ST_OK && reply.code == API_NO_STREAM) {
+    if (status == ST_OK && reply.code == JS_ERR_NO_STREAM) {
         status = ST_NOT_FOUND;
     } else if (status == ST_OK && !drop_read_stream(json_span_buf(&reply.body), out)) {
         status = err_set(err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,

@@ -10,9 +10,6 @@
 #include "farshore/actions/api.h"
 #include "farshore/core/formats/js_api.h"
 
-#define JS_ERR_NO_SEQUENCE 10043
-#define JS_ERR_DELETE_FAILED 10057 /* the message is gone already, or the stream denies deletes */
-
 struct api_erasure {
     const char *region, *stream;
     uint64_t seq;

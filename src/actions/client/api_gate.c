@@ -12,6 +12,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 
 enum fs_status api_check_request(const struct api_right *right, const char *subject,
                                  const char *body, struct err *err)
@@ -195,7 +196,7 @@ static enum fs_status send_when_name_is_free(struct change *create, struct err *
     wait_sleep(DELAY_ORDER_NS);
     do {
         status = send_change(create, err);
-    } while (status == ST_OK && create->reply->code == API_NAME_IN_USE && wait_retry(&wait));
+    } while (status == ST_OK && create->reply->code == JS_ERR_NAME_IN_USE && wait_retry(&wait));
     return status;
 }
 

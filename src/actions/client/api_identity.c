@@ -25,6 +25,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/stream_info.h"
@@ -253,7 +254,7 @@ void api_end_request(struct api *api, const struct api_request *request,
     const struct stream_info info =
         stream_info_of(has_info && reply->outcome == OUTCOME_OK ? json_span_buf(&reply->body)
                                                                 : json_span_text(NULL));
-    bool is_read = info.has_created || (has_info && reply->code == API_NO_STREAM);
+    bool is_read = info.has_created || (has_info && reply->code == JS_ERR_NO_STREAM);
     if (!is_created && !is_read) {
         return;
     }
@@ -414,7 +415,7 @@ static void look(struct api *api, const struct api_request *change, const char *
     bool is_known = can_list && change->expects_silence &&
                     (is_listed(api->pool) || api_share(api, &work, &reply, NULL) == ST_OK);
     is_known = is_known || (api_send(api, &info, &reply, NULL) == ST_OK &&
-                            (reply.outcome == OUTCOME_OK || reply.code == API_NO_STREAM));
+                            (reply.outcome == OUTCOME_OK || reply.code == JS_ERR_NO_STREAM));
     if (!is_known && can_list && !change->expects_silence) { /* it may only lack a leader */
         (void)api_share(api, &work, &reply, NULL);
     }

@@ -9,6 +9,7 @@
 #include "farshore/actions/api.h"
 #include "farshore/actions/own_regions.h"
 #include "farshore/core/formats/account.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/net/nats_queue.h"
 
@@ -153,8 +154,6 @@ const char *api_route_to(struct api *api, const char *region);
 /* Another connected region, or NULL. Its servers may reply when the gateways are cut. */
 const char *api_route_beside(struct api *api, const char *region);
 
-#define API_ID_IN_PROCESS 10158 /* a message with that id was proposed, and may never be stored */
-
 /* Fill outcome, code and text from an answer's body. */
 void api_parse_reply(struct api_reply *reply, const char *body, size_t length);
 
@@ -247,13 +246,11 @@ enum fs_status api_check_request(const struct api_right *right, const char *subj
 /* Call the right->reached test hook, if it is set. */
 void api_reach(const struct api_right *right, const char *point);
 
-#define API_RECONFIGURING 10226 /* the servers are still applying the previous update */
-
 /* True if a request that was not OK may succeed later as it is. */
 static inline bool api_may_pass(const struct api_reply *reply)
 {
     bool is_offline = reply->is_unsent && !reply->is_denied;
-    bool is_busy = reply->code == API_LEADERLESS || reply->code == API_RECONFIGURING;
+    bool is_busy = reply->code == JS_ERR_NO_META_LEADER || reply->code == JS_ERR_RECONFIGURING;
     return reply->outcome == OUTCOME_UNKNOWN || is_offline || is_busy;
 }
 

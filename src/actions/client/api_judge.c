@@ -11,6 +11,7 @@
 #include "api_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 
 static const struct {
@@ -168,7 +169,7 @@ void api_parse_reply(struct api_reply *reply, const char *body, size_t length)
     if (reply->outcome == OUTCOME_OK && json_is_true(json, "duplicate") &&
         json_u64(json, "seq") == 0) {
         reply->outcome = OUTCOME_REFUSED;
-        reply->code = API_ID_IN_PROCESS;
+        reply->code = JS_ERR_ID_IN_PROCESS;
         (void)snprintf(reply->text, sizeof(reply->text), "%s", api_error_text(reply->code));
     }
 }

@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"

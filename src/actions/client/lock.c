@@ -29,6 +29,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_out.h"
 #include "lock_impl.h"
 
@@ -96,7 +97,7 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
         lock->revision = seq;
         lock->confirmed_ns = begin_ns;
     } else if (status == ST_OK) {
-        bool is_other = reply.code == 10071 || reply.code == 10164;
+        bool is_other = reply.code == JS_ERR_WRONG_LAST_SEQ || reply.code == JS_ERR_WRITE_IN_FLIGHT;
         status = err_set(err, is_other ? ST_REFUSED : ST_TIMEOUT,
                          "the lock bucket did not accept the write: %s", reply.text);
     }

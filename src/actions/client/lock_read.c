@@ -12,6 +12,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "lock_impl.h"
 
 void lock_decode(struct lock_view *out, const char *text, size_t length, const char *run)
@@ -48,7 +49,8 @@ static bool is_missing(struct api *api, const char *region)
     struct api_reply reply = {0};
     const struct api_request request = {
         .region = region, .subject = JS_STREAM_INFO LOCK_STREAM, .wait_ns = LOCK_WAIT_NS / 2};
-    bool is_missing = api_read(api, &request, &reply, NULL) == ST_OK && reply.code == API_NO_STREAM;
+    bool is_missing =
+        api_read(api, &request, &reply, NULL) == ST_OK && reply.code == JS_ERR_NO_STREAM;
     api_reply_end(&reply);
     return is_missing;
 }

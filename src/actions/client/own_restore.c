@@ -16,6 +16,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/wide.h"
 #include "lock_impl.h"
@@ -81,7 +82,7 @@ static enum fs_status delete_stream(const struct restore *restore, const char *s
     status = status == ST_OK ? lock_check(restore->lock, err) : status;
     status = status == ST_OK ? api_send(api, &request, &reply, err) : status;
     struct wait wait = wait_begin(WAIT_OWN_DELETED);
-    while (status == ST_OK && reply.outcome != OUTCOME_OK && reply.code != API_NO_STREAM &&
+    while (status == ST_OK && reply.outcome != OUTCOME_OK && reply.code != JS_ERR_NO_STREAM &&
            (own_read(restore->region, stream, &report, NULL) || report.state != OWN_MISSING)) {
         if (reply.is_unsent || !wait_retry(&wait)) {
             status = err_set(err, ST_TIMEOUT, "cannot confirm that %.100s is deleted: %.300s",

@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/small_json.h"
 #include "lock_impl.h"
@@ -26,12 +27,6 @@
 #define MIB (INT64_C(1) << 20)
 #define REPLICAS_MOST 3u
 #define INFO_WAIT_NS (2 * NS_PER_S)
-
-#define CODE_NO_JETSTREAM 10039
-#define CODE_ACCOUNT_FULL 10047
-#define CODE_MAX_BYTES_REQUIRED 10113
-#define CODE_OFFLINE 10118
-#define CODE_MAX_BYTES_TOO_LARGE 10122
 
 const struct own_stream_info own_stream_table[OWN_STREAM_COUNT] = {
     [OWN_LOCK] = {"KV_FARSHORE_LOCK", "KV bucket FARSHORE_LOCK", "$KV.FARSHORE_LOCK.>", MIB},
@@ -95,10 +90,10 @@ bool own_read(const struct own_streams_options *options, const char *stream,
         report->replicas = (unsigned)found.config.num_replicas;
         (void)json_get_text(found.cluster.name, "", report->region, sizeof(report->region));
         has_leader = found.is_led;
-    } else if (reply.code == API_NO_STREAM || reply.code == CODE_NO_JETSTREAM) {
+    } else if (reply.code == JS_ERR_NO_STREAM || reply.code == JS_ERR_NOT_ENABLED) {
         report->state = OWN_MISSING;
     } else {
-        report->state = reply.code == CODE_OFFLINE ? OWN_EXISTS : OWN_UNKNOWN;
+        report->state = reply.code == JS_ERR_STREAM_OFFLINE ? OWN_EXISTS : OWN_UNKNOWN;
         text_copy(report->why, sizeof(report->why), reply.text);
     }
     if (info != NULL) {
@@ -239,17 +234,18 @@ static enum fs_status send_create(const struct own_streams_options *options,
 static bool should_retry(const struct api_reply *reply, int64_t wanted_bytes, int64_t *max_bytes,
                          struct wait *wait)
 {
-    if (reply->code == CODE_MAX_BYTES_REQUIRED && *max_bytes == 0) {
+    if (reply->code == JS_ERR_NEEDS_MAX_BYTES && *max_bytes == 0) {
         *max_bytes = wanted_bytes;
         return true;
     }
-    if ((reply->code == CODE_MAX_BYTES_TOO_LARGE || reply->code == CODE_ACCOUNT_FULL) &&
+    if ((reply->code == JS_ERR_MAX_BYTES_TOO_LARGE || reply->code == JS_ERR_NO_STORAGE) &&
         *max_bytes > MIB) {
         *max_bytes /= 2;
         return true;
     }
     /* A new meta leader places nothing on a server until it has that server's statistics. */
-    return (reply->is_unsent || reply->code == API_LEADERLESS || reply->code == API_NO_PEERS) &&
+    return (reply->is_unsent || reply->code == JS_ERR_NO_META_LEADER ||
+            reply->code == JS_ERR_NO_PEERS) &&
            wait_retry(wait);
 }
 
@@ -258,7 +254,7 @@ static void read_back(const struct own_streams_options *options, const char *str
                       const struct api_reply *reply, struct own_stream_report *report)
 {
     struct wait wait = begin_wait(options);
-    bool is_refused = reply->outcome == OUTCOME_REFUSED && reply->code != API_NAME_IN_USE;
+    bool is_refused = reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NAME_IN_USE;
     bool is_missing = false;
     do {
         if (own_read(options, stream, report, NULL)) {

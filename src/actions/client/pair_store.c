@@ -17,6 +17,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/permission.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/json_out.h"
@@ -54,7 +55,7 @@ enum fs_status pair_store_read(struct api *api, const char *region, struct api_r
     const struct api_request request = {.region = region, .subject = JS_STREAM_INFO PAIR_NOTES};
     enum fs_status status = api_read(widen(api), &request, reply, err);
     *notes = json_get(json_span_buf(&reply->body), "config");
-    return status != ST_OK || notes->length > 0 || reply->code == API_NO_STREAM
+    return status != ST_OK || notes->length > 0 || reply->code == JS_ERR_NO_STREAM
                ? status
                : err_set(err, ST_TIMEOUT, "cannot read the stream " PAIR_NOTES " in %.64s: %.300s",
                          region, reply->text);
@@ -143,8 +144,8 @@ static enum fs_status send_request(struct update *update, const char *subject, c
     if (status != ST_OK || reply->outcome == OUTCOME_OK) {
         return status;
     }
-    status = api_may_pass(reply) || reply->code == API_NAME_IN_USE ? ST_TIMEOUT : ST_REFUSED;
-    return err_set(&update->err, reply->code == API_SUBJECTS_OVERLAP ? ST_AGAIN : status,
+    status = api_may_pass(reply) || reply->code == JS_ERR_NAME_IN_USE ? ST_TIMEOUT : ST_REFUSED;
+    return err_set(&update->err, reply->code == JS_ERR_SUBJECTS_OVERLAP ? ST_AGAIN : status,
                    "cannot change the stream " PAIR_NOTES ": %.200s", reply->text);
 }
 

@@ -16,11 +16,10 @@
 #include "farshore/base/number.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define ANSWER_NS NS_PER_S
 #define NOT_FOUND 404
-#define CODE_WRONG_SEQUENCE 10071 /* this code and the next mean a concurrent write */
-#define CODE_WRITE_IN_PROGRESS 10164
 
 #define SUBJECT "$KV.FARSHORE_STATE."
 static const struct {
@@ -81,7 +80,7 @@ static enum fs_status write_over(const struct shared_value *value, const char *t
     enum fs_status status = api_publish(value->api, value->permit, &request, &reply, err);
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         bool is_overtaken =
-            reply.code == CODE_WRONG_SEQUENCE || reply.code == CODE_WRITE_IN_PROGRESS;
+            reply.code == JS_ERR_WRONG_LAST_SEQ || reply.code == JS_ERR_WRITE_IN_FLIGHT;
         status = err_set(err, is_overtaken ? ST_AGAIN : ST_TIMEOUT, "%s", reply.text);
     }
     api_reply_end(&reply);

@@ -13,6 +13,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/lifted_limits.h"
 #include "farshore/core/util/small_json.h"
 
@@ -44,7 +45,7 @@ static enum owner read_owner(struct api *api, const char *stream)
         owner =
             json_is_text(config, "description", CANARY_DESCRIPTION) ? OWNER_CANARY : OWNER_OTHER;
         strbuf_destroy(&restored);
-    } else if (reply.code == API_NO_STREAM) {
+    } else if (reply.code == JS_ERR_NO_STREAM) {
         owner = OWNER_NONE;
     }
     api_reply_end(&reply);

@@ -25,6 +25,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/stream_info.h"
 
@@ -264,7 +265,7 @@ static enum step_check send_unfence(struct step_ctx *ctx, const struct step_ops 
     do {
         status = ops->execute(ctx, &reply, &err);
     } while (status == ST_OK && reply.outcome == OUTCOME_REFUSED &&
-             (reply.code == API_LEADERLESS || reply.is_unsent) && wait_retry(&wait));
+             (reply.code == JS_ERR_NO_META_LEADER || reply.is_unsent) && wait_retry(&wait));
     *is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
     enum step_check checked =
         *is_sent ? run_find(ctx, ops, WAIT_ROLLBACK.limit_ns, false) : STEP_CHECK_NO;

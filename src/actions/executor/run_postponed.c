@@ -11,6 +11,7 @@
 
 #include "executor.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define TIMEOUTS_MOST 3 /* then the other consumers are not tried: each would cost as long */
 
@@ -25,7 +26,8 @@ bool run_postpone(struct executor *exec, size_t index, const struct step_ctx *ct
                   const struct journal_answer *outcome)
 {
     struct run_postponed *postponed = &exec->postponed;
-    bool is_general = ctx->is_retryable && (outcome->code == 0 || outcome->code == API_LEADERLESS);
+    bool is_general =
+        ctx->is_retryable && (outcome->code == 0 || outcome->code == JS_ERR_NO_META_LEADER);
     if (!may_wait(ctx->step) || is_general) {
         return false;
     }

@@ -19,6 +19,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/run_totals.h"
 #include "farshore/core/formats/step_subjects.h"
 #include "farshore/core/health/view_subjects.h"
@@ -28,8 +29,7 @@
 /* Query timeouts start short and double: 2.11 does not reply for a stream that was just deleted. */
 #define QUERY_FIRST_NS (500 * NS_PER_MS)
 #define QUERY_MOST_NS (2 * NS_PER_S)
-#define CODE_PEERS_OFFLINE 10118 /* err_code: all peers of the stream are offline */
-#define TIMEOUT_TRIPS 20         /* round trips that a step gets in addition to its timeout */
+#define TIMEOUT_TRIPS 20 /* round trips that a step gets in addition to its timeout */
 #define REOPEN_TRIES 10
 #define RENEW_NS (10 * NS_PER_S)     /* an older announcement is sent again */
 #define CHECKED_NS (100 * NS_PER_MS) /* all workers share a quorum check this recent */
@@ -174,14 +174,14 @@ static void execute_step(struct step_ctx *ctx, const struct step_ops *ops,
             ctx->was_sent && step_is_stopping(ctx) ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
         ctx->is_retryable = status == ST_TIMEOUT; /* the lock bucket or a snapshot */
         text_copy(ctx->text, sizeof(ctx->text), err.text);
-    } else if (reply.code == API_LEADERLESS && ops->check != NULL &&
+    } else if (reply.code == JS_ERR_NO_META_LEADER && ops->check != NULL &&
                ops->check(ctx) == STEP_CHECK_YES) {
         outcome->outcome = OUTCOME_OK; /* applied by a leader that this server did not know */
         outcome->code = 0;
     } else if (reply.is_confirmed && ops->is_one_request) {
         outcome->outcome = OUTCOME_OK;
     } else if (reply.outcome == OUTCOME_REFUSED || ops->check == NULL) {
-        ctx->is_retryable = reply.is_unsent || reply.code == API_LEADERLESS;
+        ctx->is_retryable = reply.is_unsent || reply.code == JS_ERR_NO_META_LEADER;
         text_copy(ctx->text, sizeof(ctx->text),
                   reply.text[0] != '\0' ? reply.text : "the servers accepted the request");
     } else {
@@ -190,7 +190,7 @@ static void execute_step(struct step_ctx *ctx, const struct step_ops *ops,
     }
     ctx->was_sent =
         ctx->was_sent || (status == ST_OK && !reply.is_unsent && !ctx->step->is_read &&
-                          (reply.code != API_LEADERLESS || outcome->outcome == OUTCOME_OK));
+                          (reply.code != JS_ERR_NO_META_LEADER || outcome->outcome == OUTCOME_OK));
     api_reply_end(&reply);
 }
 
@@ -342,7 +342,7 @@ static void reopen(struct executor *exec, struct step_ctx *ctx, const struct ste
                    struct journal_answer *outcome)
 {
     for (int i = 0; i < REOPEN_TRIES && step_kind_has(ctx->step->kind, STEP_UPDATES_DEAD) &&
-                    outcome->outcome == OUTCOME_REFUSED && outcome->code == CODE_PEERS_OFFLINE &&
+                    outcome->outcome == OUTCOME_REFUSED && outcome->code == JS_ERR_STREAM_OFFLINE &&
                     renew_announcement(exec);
          i++) {
         wait_sleep(DELAY_ANNOUNCED_NS);

@@ -36,6 +36,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wall_clock.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/lifted_limits.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
@@ -181,7 +182,7 @@ static enum fs_status query_info(struct copying *copying, const char *region, co
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, stream)};
     enum fs_status status = api_read(copying->options.api, &request, &reply, err);
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        status = reply.code == API_NO_STREAM ? ST_NOT_FOUND : ST_TIMEOUT;
+        status = reply.code == JS_ERR_NO_STREAM ? ST_NOT_FOUND : ST_TIMEOUT;
         (void)err_set(err, status, "%s: %.300s", stream, reply.text);
     } else if (status == ST_OK && !read_info(&reply.body, out)) {
         status = err_set(err, ST_TIMEOUT, "STREAM.INFO returned no state for %s", stream);

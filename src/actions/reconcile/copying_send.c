@@ -35,6 +35,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wall_clock.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/permission.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/small_json.h"
@@ -48,11 +49,6 @@
 #define BATCH_MOST 10000                  /* messages of one intent */
 #define ANSWER_NS (5 * NS_PER_S)
 #define OPTIONAL_BYTES 1024 /* room for the headers that a copy can do without */
-#define OVERTAKEN 10071     /* this code and the next: wrong expected last sequence */
-#define OVERTAKEN_TOO 10164
-#define TOO_LARGE 10054
-#define STORE_FAILED 10077
-#define SEALED 10109
 #define ROLLUP_BYTES (sizeof("Nats-Rollup: sub\r\n") - 1)
 
 struct flight {
@@ -85,12 +81,12 @@ struct sender {
 
 /* ---- acknowledgements ---- */
 
-/* A full work queue frees space as its consumers run, so that is temporary. STORE_FAILED also
+/* A full work queue frees space as its consumers run, so that is temporary. JS_ERR_STORE_FAILED also
  * covers disk errors, hence the text match. */
 static bool is_refused_by_config(const struct copying *copying, const struct api_reply *reply)
 {
-    bool is_full = reply->code == STORE_FAILED && strstr(reply->text, "maximum") != NULL;
-    return reply->code == SEALED || reply->code == TOO_LARGE ||
+    bool is_full = reply->code == JS_ERR_STORE_FAILED && strstr(reply->text, "maximum") != NULL;
+    return reply->code == JS_ERR_SEALED || reply->code == JS_ERR_MESSAGE_TOO_LARGE ||
            (is_full && !copying->is_successor_queue);
 }
 
@@ -135,10 +131,10 @@ static enum fs_status handle_ack(struct sender *sender, const struct nats_event 
     sender->is_verified = sender->is_verified || json_is_text(ack, "stream", successor);
     if (reply.outcome != OUTCOME_OK) {
         copying->is_refused_by_config = is_refused_by_config(copying, &reply);
-        if (reply.code == OVERTAKEN || reply.code == OVERTAKEN_TOO) {
+        if (reply.code == JS_ERR_WRONG_LAST_SEQ || reply.code == JS_ERR_WRITE_IN_FLIGHT) {
             return ST_AGAIN;
         }
-        return reply.code == API_ID_IN_PROCESS
+        return reply.code == JS_ERR_ID_IN_PROCESS
                    ? ST_OK
                    : err_set(err, ST_REFUSED, "message %" PRIu64 ": %.350s", seq, reply.text);
     }

@@ -21,6 +21,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
@@ -40,7 +41,7 @@ static enum fs_status query_stream(struct api *api, const char *region, const ch
     if (status != ST_OK || reply->outcome == OUTCOME_OK) {
         return status;
     }
-    return reply->code == API_NO_STREAM
+    return reply->code == JS_ERR_NO_STREAM
                ? ST_NOT_FOUND
                : err_set(err, ST_TIMEOUT, "%.100s: %.300s", name, reply->text);
 }

@@ -18,6 +18,7 @@
 #include "actions/streams/stored_message.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define TEXT_BYTES_MOST ((size_t)16 << 20) /* of the added subjects */
 #define ROUNDS_MOST 66                     /* enough for a key's longest history */

@@ -13,13 +13,12 @@
 #include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/stream_ref.h"
 
-#define MIRROR_MSG_SIZE_TOO_SMALL 10030
-#define RECONFIGURING 10226
 #define REPLY_DUE_NS (500 * NS_PER_MS) /* of busy servers, which polls would make busier */
 #define HANDOFF_NS NS_PER_S /* as long as a read serves the proof before an update (api_drop.c) */
 
@@ -88,7 +87,7 @@ static enum fs_status send_body(struct step_ctx *ctx, const char *body, struct a
  * name is NULL if there is none. */
 static struct edit find_repair(const struct step_ctx *ctx, const struct api_reply *reply)
 {
-    if (reply->code == MIRROR_MSG_SIZE_TOO_SMALL) { /* its origin enforces its own, higher limit */
+    if (reply->code == JS_ERR_MIRROR_MSG_SIZE) { /* its origin enforces its own, higher limit */
         return (struct edit){"max_msg_size", "-1"};
     }
     if (reply->code == JS_ERR_INVALID_CONFIG) {
@@ -106,7 +105,7 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
     enum fs_status status = ST_OK;
     do {
         status = send_body(ctx, ctx->body, reply, err);
-    } while (status == ST_OK && reply->code == RECONFIGURING && wait_retry(&wait));
+    } while (status == ST_OK && reply->code == JS_ERR_RECONFIGURING && wait_retry(&wait));
     const struct edit repair = find_repair(ctx, reply);
     if (status == ST_OK && repair.name != NULL) {
         struct strbuf body;
@@ -227,7 +226,7 @@ enum step_check step_check_stream(struct step_ctx *ctx)
 
 enum step_check step_take_stream(struct step_ctx *ctx, struct api_reply *reply)
 {
-    bool is_read = ctx->info.body.length > 0 || ctx->info.code == API_NO_STREAM;
+    bool is_read = ctx->info.body.length > 0 || ctx->info.code == JS_ERR_NO_STREAM;
     if (!is_read || ctx->info_checked == STEP_CHECK_NO_RESPONSE) {
         return step_query_stream(ctx, ctx->step->stream, reply);
     }

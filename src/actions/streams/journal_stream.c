@@ -13,6 +13,7 @@
 #include "farshore/actions/own_regions.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/util/small_json.h"
 #include "stored_message.h"
@@ -29,7 +30,7 @@ static enum fs_status take_message(const struct api_reply *reply, uint64_t *seq,
     if (reply->code == JS_ERR_NO_MESSAGE) {
         return ST_END;
     }
-    if (reply->code == API_NO_STREAM) {
+    if (reply->code == JS_ERR_NO_STREAM) {
         return err_set(err, ST_REFUSED, "the stream FARSHORE_JOURNAL does not exist");
     }
     if (reply->outcome != OUTCOME_OK) {

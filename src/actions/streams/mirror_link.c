@@ -11,6 +11,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/stream_ref.h"
@@ -62,7 +63,7 @@ static bool is_origin_gone(struct api *api, const char *region, const struct lin
     const struct api_request request = {.region = region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, link->origin)};
     bool is_gone = link->origin[0] != '\0' && api_read(api, &request, &reply, NULL) == ST_OK &&
-                   (reply.code == API_NO_STREAM ||
+                   (reply.code == JS_ERR_NO_STREAM ||
                     stream_info_of(json_span_buf(&reply.body)).created_ns > link->created_ns);
     api_reply_end(&reply);
     return is_gone;

@@ -12,6 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/health/view_subjects.h"
 #include "farshore/core/util/small_json.h"
@@ -38,7 +39,7 @@ static struct move_side query_info(struct api *api, const char *region, const ch
     bool is_read = api_read(api, &request, &reply, NULL) == ST_OK;
     const struct stream_info info = stream_info_of(json_span_buf(&reply.body));
     struct json_span config = info.config.raw;
-    if (is_read && reply.code == API_NO_STREAM) {
+    if (is_read && reply.code == JS_ERR_NO_STREAM) {
         side.presence = MOVE_ABSENT;
     } else if (is_read && reply.outcome == OUTCOME_OK && config.length > 0 &&
                plan_read_config(config.text, config.length, &texts[0], NULL) == ST_OK) {

@@ -10,12 +10,11 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/small_json.h"
 #include "stream_reader.h"
 
 #define ID_BYTES 256
-#define SEALED 10109
-#define PURGE_DENIED 10110
 #define TOKEN_BYTES 4096 /* a server's default limit for a whole protocol line */
 #define OBJECT_SUBJECT_BYTES (STREAM_NAME_BYTES + TOKEN_BYTES + 32)
 
@@ -148,8 +147,8 @@ enum fs_status object_purge_name(const struct object_store *store, const struct 
     const struct body body = {"filter", "M", name->token, "seq", name->seq + 1};
     enum fs_status status = request(store, right, JS_STREAM_PURGE, &body, &reply, err);
     *purged += json_u64(json_span_buf(&reply.body), "purged");
-    if (reply.code == SEALED ||
-        reply.code == PURGE_DENIED) { /* no client can purge chunks either */
+    if (reply.code == JS_ERR_SEALED ||
+        reply.code == JS_ERR_PURGE_FAILED) { /* no client can purge chunks either */
         err_reset(err);
         status = ST_OK;
     }

@@ -11,6 +11,7 @@
 
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/util/small_json.h"
@@ -38,7 +39,7 @@ static struct queue_ctx begin(struct api *api, const struct api_right *right, co
 static enum fs_status fail(const struct queue_ctx *ctx, const struct api_reply *reply,
                            const char *what)
 {
-    bool is_final = reply->outcome == OUTCOME_REFUSED && reply->code != API_LEADERLESS;
+    bool is_final = reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NO_META_LEADER;
     return err_set(ctx->err, is_final ? ST_REFUSED : ST_TIMEOUT, "%.150s: cannot %s: %.250s",
                    ctx->queue, what, reply->text);
 }
@@ -50,7 +51,7 @@ static enum fs_status query(struct queue_ctx *ctx, const char *prefix, const cha
     const struct api_request request = {
         .region = ctx->region, .subject = JS_SUBJECT(prefix, ctx->queue), .body = body};
     enum fs_status status = api_read(ctx->api, &request, reply, ctx->err);
-    return status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != API_NO_STREAM
+    return status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != JS_ERR_NO_STREAM
                ? fail(ctx, reply, "query the origin")
                : status;
 }
@@ -93,7 +94,7 @@ static enum fs_status change(struct queue_ctx *ctx, const char *prefix, const ch
         status = api_change(ctx->api, ctx->right, &request, &reply, ctx->err);
         is_done = reply.outcome == OUTCOME_OK || (body == NULL && reply.code == JS_ERR_NO_CONSUMER);
     } while (status == ST_OK && !is_done && !reply.is_denied &&
-             (reply.code == 0 || reply.code == API_LEADERLESS) && wait_retry(&wait));
+             (reply.code == 0 || reply.code == JS_ERR_NO_META_LEADER) && wait_retry(&wait));
     status = status == ST_OK && !is_done ? fail(ctx, &reply, what) : status;
     api_reply_end(&reply);
     return status;

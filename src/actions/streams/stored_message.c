@@ -11,6 +11,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/stream_ref.h"

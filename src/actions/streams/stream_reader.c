@@ -28,6 +28,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
@@ -43,9 +44,6 @@
 #define DELETE_NS NS_PER_S
 #define NAME_BYTES 128
 #define INACTIVE_NS (30 * NS_PER_S)
-#define NO_TIER 10120
-#define OTHER_REPLICAS 10134
-#define TOO_INACTIVE 10153
 
 struct stream_reader {
     struct api *api;
@@ -154,13 +152,13 @@ static bool fit_limits(const struct stream_reader *reader, int64_t code,
 {
     const struct reader_limits before = *limits;
     struct api_reply info = {0};
-    bool is_limited = code == NO_TIER || code == OTHER_REPLICAS || code == TOO_INACTIVE ||
-                      code == JS_ERR_MAX_CONSUMERS;
+    bool is_limited = code == JS_ERR_NO_TIER || code == JS_ERR_CONSUMER_REPLICAS ||
+                      code == JS_ERR_INACTIVE_THRESHOLD || code == JS_ERR_MAX_CONSUMERS;
     if (is_limited && send_request(reader, JS_STREAM_INFO, NULL, &info, NULL) == ST_OK) {
         const struct stream_config config = stream_info_of(json_span_buf(&info.body)).config;
         if (code == JS_ERR_MAX_CONSUMERS) {
             limits->is_closed = limits->is_closed || mirror_is_closed(config.raw);
-        } else if (code == TOO_INACTIVE) {
+        } else if (code == JS_ERR_INACTIVE_THRESHOLD) {
             (void)json_get_i64(config.consumer_limits, "inactive_threshold", &limits->inactive_ns);
         } else if (config.num_replicas > 0) {
             limits->replicas = (int64_t)config.num_replicas;

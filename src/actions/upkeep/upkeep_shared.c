@@ -8,6 +8,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/util/small_json.h"
 #include "upkeep_impl.h"
@@ -144,7 +145,7 @@ enum fs_status upkeep_read(struct api *api, const char *region, const char *stre
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, stream)};
     enum fs_status status = api_read(api, &request, reply, err);
     *info = (struct json_span){0};
-    if (status != ST_OK || reply->code == API_NO_STREAM) {
+    if (status != ST_OK || reply->code == JS_ERR_NO_STREAM) {
         return status;
     }
     if (reply->outcome != OUTCOME_OK || !json_has(json_span_buf(&reply->body), "config")) {

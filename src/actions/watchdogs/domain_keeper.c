@@ -22,6 +22,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/health/view_subjects.h"
@@ -307,7 +308,7 @@ static void fence_if_replaced(const struct watch *watch, struct pair *pair,
     struct json_span other = json_get(json_span_buf(&reply.body), "config");
     enum stream_role role =
         is_read && other.length > 0 ? stream_role_of(&strategy_domains, other) : STREAM_IS_UNKNOWN;
-    bool is_absent = reply.code == API_NO_STREAM;
+    bool is_absent = reply.code == JS_ERR_NO_STREAM;
     const struct life_evidence evidence = {STREAM_IS_WRITER, is_absent ? STREAM_IS_ABSENT : role,
                                            is_absent && was_promoted(watch, pair) ? FACT_REPLACED
                                                                                   : 0};
@@ -345,7 +346,7 @@ static bool watch_pair(const struct watch *watch, struct pair *pair)
         fence_if_replaced(watch, pair, &config);
     }
     /* A server that is starting may not know the stream yet, so a missing one stays watched. */
-    bool is_quiet = is_fenced || reply.code == API_NO_STREAM;
+    bool is_quiet = is_fenced || reply.code == JS_ERR_NO_STREAM;
     api_reply_end(&reply);
     return is_quiet;
 }

@@ -7,10 +7,7 @@
 
 #include "core/util/versions.h"
 #include "farshore/core/formats/counters.h"
-
-#define WRONG_LAST_SEQUENCE 10071
-#define WRONG_LAST_SEQUENCE_BUSY 10164 /* the same, with another message in flight (2.12) */
-#define MESSAGE_TOO_LARGE 10054        /* the headers alone exceed a small max_msg_size */
+#include "farshore/core/formats/js_errors.h"
 
 bool write_probe_version_traces(const char *version)
 {
@@ -21,6 +18,6 @@ bool write_probe_version_traces(const char *version)
 
 bool write_probe_is_rejection(int64_t code)
 {
-    return code == WRONG_LAST_SEQUENCE || code == WRONG_LAST_SEQUENCE_BUSY ||
-           code == MESSAGE_TOO_LARGE || code == COUNTERS_NO_INCREMENT;
+    return code == JS_ERR_WRONG_LAST_SEQ || code == JS_ERR_WRITE_IN_FLIGHT ||
+           code == JS_ERR_MESSAGE_TOO_LARGE || code == JS_ERR_NO_INCREMENT;
 }

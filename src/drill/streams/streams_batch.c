@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/formats/js_errors.h"
 #include "streams_impl.h"
 
 #define RETRY_NS (20 * NS_PER_S) /* how long a step may wait for a leader */
@@ -38,7 +39,8 @@ enum fs_status streams_remove(struct streams_drill *own, size_t *count, struct e
 /* A real failover deletes the origin first, and so frees a reservation that a rehearsal cannot. */
 static bool is_over_limit(int64_t code)
 {
-    return code == 10002 || code == 10027 || code == 10028 || code == 10047;
+    return code == JS_ERR_ACCOUNT_FULL || code == JS_ERR_MAX_STREAMS || code == JS_ERR_NO_MEMORY ||
+           code == JS_ERR_NO_STORAGE;
 }
 
 static void on_step(void *context, const struct run_news *news)

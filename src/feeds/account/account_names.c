@@ -11,6 +11,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/small_json.h"
 
 #define LOGINS_NS (5 * NS_PER_S) /* how long to wait for a missing login at start */
@@ -40,7 +41,7 @@ void account_take_names(struct account_feed *feed, const struct account_reply *r
     struct api_envelope page;
     char name[JSZ_NAME_BYTES];
     bool is_read = decode_api_envelope(json_span(reply->bytes, reply->length), &page);
-    if (is_read && page.code == JS_NO_META_LEADER) {
+    if (is_read && page.code == JS_ERR_NO_META_LEADER) {
         account_report_api(feed, false, true);
         return;
     }

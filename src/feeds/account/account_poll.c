@@ -11,6 +11,7 @@
 #include "account_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/util/small_json.h"
 
@@ -239,9 +240,9 @@ static void take_error(struct account_feed *feed, struct account_stream *stream,
 {
     struct api_envelope envelope;
     (void)decode_api_envelope(reply, &envelope);
-    if (envelope.code == JS_STREAM_NOT_FOUND) {
+    if (envelope.code == JS_ERR_NO_STREAM) {
         account_remove_stream(feed, stream);
-    } else if (envelope.code == JS_STREAM_OFFLINE && stream->response == RESPONSE_NONE) {
+    } else if (envelope.code == JS_ERR_STREAM_OFFLINE && stream->response == RESPONSE_NONE) {
         stream->response = RESPONSE_OFFLINE;
     }
 }

@@ -11,6 +11,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/account.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/net/nats_queue.h"
@@ -183,7 +184,7 @@ static void take_event(struct scan_ctx *ctx, struct nats_event *event)
     }
     if (!has_more ||
         !send_request(ctx, JS_CONSUMER_LIST, slot->name, offset, CONSUMERS_NS, index)) {
-        finish(ctx, slot, page.code == JS_STREAM_NOT_FOUND);
+        finish(ctx, slot, page.code == JS_ERR_NO_STREAM);
     }
 }
 

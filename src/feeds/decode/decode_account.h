@@ -8,11 +8,6 @@
 
 #include "decode.h"
 
-/* `err_code` of JetStream API errors. */
-#define JS_NO_META_LEADER 10008
-#define JS_STREAM_NOT_FOUND 10059
-#define JS_STREAM_OFFLINE 10118
-
 /* What every reply may have. */
 struct api_envelope {
     bool has_error;

@@ -9,6 +9,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/login_refusal.h"
 #include "farshore/core/formats/permission.h"
@@ -284,9 +285,9 @@ void survey_take_reply(struct survey_link *link, const struct nats_request *requ
  */
 static enum ready_login_state state_of(const struct survey_answer *answer)
 {
-    return answer->is_answer       ? READY_LOGIN_WORKS
-           : answer->code == 10008 ? READY_LOGIN_SILENT
-                                   : READY_LOGIN_UNABLE;
+    return answer->is_answer                       ? READY_LOGIN_WORKS
+           : answer->code == JS_ERR_NO_META_LEADER ? READY_LOGIN_SILENT
+                                                   : READY_LOGIN_UNABLE;
 }
 
 static void evaluate_app(const struct survey_link *link, struct ready_login *row, const char **why)

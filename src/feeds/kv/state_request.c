@@ -18,6 +18,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/stream_message.h"
 #include "farshore/core/util/wide.h"
@@ -34,7 +35,6 @@
 #define NOT_FOUND 404
 #define AHEAD_NS NS_PER_S
 #define HEARTBEAT_NS NS_PER_S /* a frozen region is noticed by this small value */
-#define TOO_LARGE 10054       /* message size exceeds maximum allowed */
 
 /* ---- requests ---- */
 
@@ -292,7 +292,7 @@ static enum state_result result_of_put(const struct nats_message *message)
     case WRITE_DENIED:
         break;
     }
-    return answer.code == TOO_LARGE ? STATE_TOO_LARGE : STATE_FAILED;
+    return answer.code == JS_ERR_MESSAGE_TOO_LARGE ? STATE_TOO_LARGE : STATE_FAILED;
 }
 
 static void on_reply(void *context, const struct nats_reply *reply)

@@ -14,6 +14,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
@@ -24,8 +25,6 @@
 #define FRESH_NS (3 * POLL_NS)
 #define DENIED_NS (10 * NS_PER_MINUTE)
 #define USAGE_BYTES 4096 /* five tiers need half of that */
-#define CODE_ACCOUNT_FULL 10002
-#define CODE_SERVER_FULL 10023
 
 static bool can_poll(const struct write_conn *conn, int64_t now_ns)
 {
@@ -140,12 +139,12 @@ void write_apply_limits(struct write_conn *conn, int slot, struct evt_write *fou
     bool is_sampled = conn->space_ns != 0 && clock_mono_ns() - conn->space_ns < FRESH_NS;
     if (target.is_server_full) {
         found->result = WRITE_ERROR;
-        found->code = CODE_SERVER_FULL;
+        found->code = JS_ERR_NO_RESOURCES;
         found->detail = "the leader's server has exceeded its JetStream storage limit";
     } else if (is_sampled && target.replicas > 0 && target.replicas <= ACCOUNT_TIERS &&
                conn->space.is_full[target.replicas - 1][target.is_in_memory]) {
         found->result = WRITE_ERROR;
-        found->code = CODE_ACCOUNT_FULL;
+        found->code = JS_ERR_ACCOUNT_FULL;
         found->detail = "the account has reached its JetStream storage limit";
         conn->usage_due_ns = wide_least(conn->usage_due_ns, conn->space_ns + FULL_POLL_NS);
     }

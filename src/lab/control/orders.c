@@ -21,6 +21,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/lab/lab.h"
@@ -43,7 +44,6 @@
 #define RETURN_MS 180000
 #define AFTER_NS (3 * NS_PER_S)
 #define PULL "{\"batch\":100,\"expires\":2000000000}"
-#define WRONG_LAST_SEQUENCE 10071
 
 struct client {
     const struct lab_layout *layout;
@@ -92,9 +92,9 @@ static enum outcome create(natsConnection *nc, const char *subject, int timeout_
                  : natsMsgHeader_Set(msg, "Nats-Msg-Id", subject)) == NATS_OK &&
         natsConnection_RequestMsg(&reply, nc, msg, timeout_ms) == NATS_OK) {
         struct json_span body = body_of(reply);
-        outcome = json_u64(body, "error.err_code") == WRONG_LAST_SEQUENCE ? OUTCOME_EXISTS
-                  : worker_ack_parse(body.text, body.length, &ack)        ? OUTCOME_STORED
-                                                                          : OUTCOME_UNKNOWN;
+        outcome = json_u64(body, "error.err_code") == JS_ERR_WRONG_LAST_SEQ ? OUTCOME_EXISTS
+                  : worker_ack_parse(body.text, body.length, &ack)          ? OUTCOME_STORED
+                                                                            : OUTCOME_UNKNOWN;
     }
     natsMsg_Destroy(reply);
     natsMsg_Destroy(msg);

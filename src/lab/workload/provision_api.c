@@ -24,6 +24,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/quiet_mirror.h"
@@ -37,11 +38,6 @@
 #define REPLY_LIMIT_MS 6000 /* the servers themselves give up after 5 s */
 #define RETRY_PAUSE_MS 250
 #define IDLE_WAIT_MS 50
-
-/* JetStream error codes (nats-server's errors.json). */
-#define CODE_NO_SUITABLE_PEERS 10005
-#define CODE_STREAM_NOT_FOUND 10059
-#define CODE_NOT_LEADER 10009
 
 enum call_state {
     CALL_NEW,
@@ -284,8 +280,8 @@ static void mark_done(struct round *round, size_t i)
 /* True for a temporary error. A consumer's stream may not have reached every server yet. */
 static bool is_temporary(const struct provision_item *item, uint64_t code, uint64_t err_code)
 {
-    return code == 503 || err_code == CODE_NO_SUITABLE_PEERS || err_code == CODE_NOT_LEADER ||
-           (item->durable != NULL && err_code == CODE_STREAM_NOT_FOUND);
+    return code == 503 || err_code == JS_ERR_NO_PEERS || err_code == JS_ERR_NOT_LEADER ||
+           (item->durable != NULL && err_code == JS_ERR_NO_STREAM);
 }
 
 static enum fs_status handle_error(struct round *round, size_t i, struct json_span error)

@@ -18,11 +18,11 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "support/cmocka_all.h"
 
 #define KEYS 3 /* subjects of a stream; a message's is its id modulo this */
-#define SUBJECTS_OVERLAP 10065
 
 struct sim sim;
 
@@ -483,9 +483,10 @@ static void store_config(const char *name, const struct api_request *request, bo
     struct sim_stream *stream = sim_find(name);
     bool is_primary = json_is_text(json_span_text(request->body), "placement.cluster", "rg1");
     if (is_create == (stream != NULL)) {
-        refuse(reply, is_create ? API_NAME_IN_USE : API_NO_STREAM, "the name is in use, or free");
+        refuse(reply, is_create ? JS_ERR_NAME_IN_USE : JS_ERR_NO_STREAM,
+               "the name is in use, or free");
     } else if (overlaps(name, request->body)) {
-        refuse(reply, SUBJECTS_OVERLAP, "subjects overlap with an existing stream");
+        refuse(reply, JS_ERR_SUBJECTS_OVERLAP, "subjects overlap with an existing stream");
     } else if (is_create) {
         put_info(sim_create(name, is_primary ? SIM_PRIMARY : SIM_STANDBY, request->body),
                  &reply->body);
@@ -559,7 +560,7 @@ static void answer(const struct api_request *request, struct api_reply *reply)
     } else if (is_create || is_request(request, JS_STREAM_UPDATE)) {
         store_config(name, request, is_create, reply);
     } else if (stream == NULL) {
-        refuse(reply, API_NO_STREAM, "stream not found");
+        refuse(reply, JS_ERR_NO_STREAM, "stream not found");
     } else {
         answer_for_stream(stream, request, reply);
     }

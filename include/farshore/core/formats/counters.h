@@ -11,8 +11,6 @@
 
 #define COUNTERS_MEMBER "allow_msg_counter"
 #define COUNTERS_INCREMENT "Nats-Incr" /* the header */
-/* The error code for a message without it. It shows that the stream takes writes, as 10071 does. */
-#define COUNTERS_NO_INCREMENT 10169
 
 static inline bool counters_are_on(struct json_span config)
 {

@@ -76,12 +76,6 @@
 /* The direct get of a key, followed by the key. The bucket is a string literal. */
 #define JS_KV_GET(bucket) "$JS.API.DIRECT.GET.KV_" bucket ".$KV." bucket "."
 
-/* The err_code of a reply, beside those in actions/api.h. */
-#define JS_ERR_NO_CONSUMER 10014
-#define JS_ERR_MAX_CONSUMERS 10026
-#define JS_ERR_NO_MESSAGE 10037
-#define JS_ERR_INVALID_CONFIG 10052
-
 /* ---- the system account ---- */
 
 #define SYS_PREFIX "$SYS."

@@ -29,6 +29,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/plan/preset.h"
 #include "farshore/core/util/edit.h"
@@ -36,7 +37,6 @@
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/stream_ref.h"
 
-#define NAME_TAKEN 10130
 #define RESTORES_MOST 2
 #define SILENT_NS (3 * NS_PER_S) /* a replica responds to its leader every second */
 #define GATHER_NS (100 * NS_PER_MS)
@@ -326,7 +326,7 @@ static enum fs_status free_name(struct step_ctx *ctx, struct api_reply *reply, s
                        ctx->step->stream, ctx->text);
     }
     bool is_leftover = checked == STEP_CHECK_YES ? step_is_left_by_restore(ctx, &info)
-                                                 : reply->code == API_NO_STREAM;
+                                                 : reply->code == JS_ERR_NO_STREAM;
     /* A leftover is at most a mirror of a stream that still exists, and its consumers come from the
      * plan. A run that dies after the delete finds the name free, and restores again. */
     return is_leftover ? adopt_send_to_stream(ctx, JS_STREAM_DELETE, NULL, reply, err) : ST_OK;
@@ -340,7 +340,7 @@ static enum fs_status send_restore(struct step_ctx *ctx, const char *body,
     char subject[NATS_SUBJECT_BYTES];
     enum fs_status status = adopt_send_to_stream(ctx, JS_STREAM_RESTORE, body, reply, err);
     if (status != ST_OK || reply->outcome != OUTCOME_OK) {
-        *is_taken = status == ST_OK && reply->code == NAME_TAKEN;
+        *is_taken = status == ST_OK && reply->code == JS_ERR_RESTORE_NAME_IN_USE;
         return status;
     }
     ctx->was_sent = true;

@@ -9,6 +9,7 @@
 #include "marker_pause.h"
 
 #include "actions/steps/step_each.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/permission.h"
 #include "farshore/core/util/small_json.h"
 

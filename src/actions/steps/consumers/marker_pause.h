@@ -6,6 +6,8 @@
 
 #include "actions/steps/step.h"
 
+#include "farshore/core/formats/js_errors.h"
+
 #define MARKER_PAUSE_BRIEF_NS (30 * NS_PER_S) /* for a step that a later plan may lack */
 /* The year 2201: after a kill, the consumers stay paused until a run continues. */
 #define MARKER_PAUSE_LASTING_MS INT64_C(7289654400000)
@@ -21,7 +23,7 @@ struct marker_pause {
 /* For a request that has failed: ST_TIMEOUT if another attempt may work, else ST_REFUSED. */
 static inline enum fs_status marker_failure_of(const struct api_reply *reply)
 {
-    bool may_pass = reply->outcome != OUTCOME_REFUSED || reply->code == API_LEADERLESS ||
+    bool may_pass = reply->outcome != OUTCOME_REFUSED || reply->code == JS_ERR_NO_META_LEADER ||
                     (reply->is_unsent && !reply->is_denied);
     return may_pass ? ST_TIMEOUT : ST_REFUSED;
 }

@@ -31,6 +31,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/edit.h"

@@ -16,11 +16,11 @@
 
 #include "consumer_lists.h"
 #include "farshore/base/number.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/plan/plan_origin.h"
 #include "farshore/core/util/stream_ref.h"
 #include "step_adopt.h"
 
-#define CONSUMER_EXISTS 10148
 #define ORIGIN "origin" /* planned: the stream of the old consumer, unless that is dead */
 #define OLD_SILENT "the consumer resumes at its old position; the old one does not respond"
 #define MOVED "the consumer resumes at its old position, and the old one is deleted"
@@ -240,7 +240,8 @@ static enum fs_status execute_consumer(struct step_ctx *ctx, struct api_reply *r
     /* An interrupted run may have sent the create but not the delete. */
     if (!ctx->was_sent || check_new(ctx) != STEP_CHECK_YES) {
         status = create_new(ctx, reply, err);
-        if (status == ST_OK && reply->code == CONSUMER_EXISTS && step_has_planned(ctx, "ack_seq")) {
+        if (status == ST_OK && reply->code == JS_ERR_CONSUMER_EXISTS &&
+            step_has_planned(ctx, "ack_seq")) {
             return move_existing(ctx, reply, err);
         }
         if (status != ST_OK || reply->outcome != OUTCOME_OK) {

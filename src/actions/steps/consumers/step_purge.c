@@ -11,6 +11,7 @@
 #include "actions/steps/step.h"
 #include "farshore/actions/pair_store.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/small_json.h"
 

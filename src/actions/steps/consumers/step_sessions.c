@@ -8,6 +8,7 @@
 #include "actions/steps/step.h"
 #include "actions/streams/stream_reader.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/util/small_json.h"
 
@@ -33,8 +34,8 @@ static enum fs_status create(struct repair *repair, const char *stream, const ch
                                               body.text, repair->reply, repair->err);
     strbuf_destroy(&body);
     if (status == ST_OK && reply->outcome != OUTCOME_OK) {
-        bool may_pass =
-            reply->outcome == OUTCOME_UNKNOWN || reply->is_unsent || reply->code == API_LEADERLESS;
+        bool may_pass = reply->outcome == OUTCOME_UNKNOWN || reply->is_unsent ||
+                        reply->code == JS_ERR_NO_META_LEADER;
         return err_set(repair->err, may_pass ? ST_TIMEOUT : ST_REFUSED, "consumer %.200s: %.250s",
                        name, reply->text);
     }

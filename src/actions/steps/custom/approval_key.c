@@ -10,12 +10,11 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 
 #define RESPONSE_NS (2 * NS_PER_S)
 #define STATUS_NO_KEY 404
-#define CODE_WRONG_SEQUENCE 10071
-#define CODE_WRITE_IN_PROGRESS 10164
 
 static enum fs_status fail(const struct api_reply *reply, const char *verb, struct err *err)
 {
@@ -65,7 +64,7 @@ enum fs_status approval_key_write(const struct approval_key *key,
                                 : api_publish(key->api, key->permit, &request, &reply, err);
     if (status == ST_OK && reply.outcome == OUTCOME_OK) {
         *revision = json_u64(json_span_buf(&reply.body), "seq");
-    } else if (reply.code == CODE_WRONG_SEQUENCE || reply.code == CODE_WRITE_IN_PROGRESS) {
+    } else if (reply.code == JS_ERR_WRONG_LAST_SEQ || reply.code == JS_ERR_WRITE_IN_FLIGHT) {
         status = err_set(err, ST_AGAIN, "the key `approval` of FARSHORE_LOCK keeps changing");
     } else if (status == ST_OK) {
         status = fail(&reply, "write", err);

@@ -7,6 +7,7 @@
  */
 #include "actions/steps/promotion/step_snapshot.h"
 #include "farshore/actions/pair_store.h"
+#include "farshore/core/formats/js_errors.h"
 
 /* A later step may have created a mirror under the name. */
 static enum step_check check_dropped(struct step_ctx *ctx)
@@ -14,7 +15,7 @@ static enum step_check check_dropped(struct step_ctx *ctx)
     struct api_reply reply = {0};
     struct stream_info info;
     enum step_check checked = step_query_info(ctx, ctx->step->stream, &reply, &info);
-    if (reply.code == API_NO_STREAM || info.config.is_mirror) {
+    if (reply.code == JS_ERR_NO_STREAM || info.config.is_mirror) {
         checked = step_report(ctx, STEP_CHECK_YES, "the old origin is deleted");
     } else if (checked == STEP_CHECK_YES) {
         checked = step_report(ctx, STEP_CHECK_NO, "the old origin still exists");
@@ -30,7 +31,7 @@ static enum fs_status check_successor_gone(struct step_ctx *ctx, struct err *err
     int64_t promoted_ns = INT64_MAX;
     enum step_check checked = step_query_expected(ctx, &reply);
     (void)json_get_i64(step_planned(ctx, PROMOTED_AT), "", &promoted_ns);
-    bool is_gone = reply.code == API_NO_STREAM || step_info_of(&reply).created_ns > promoted_ns;
+    bool is_gone = reply.code == JS_ERR_NO_STREAM || step_info_of(&reply).created_ns > promoted_ns;
     api_reply_end(&reply);
     if (is_gone) {
         return ST_OK;

@@ -18,6 +18,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
@@ -60,7 +61,7 @@ static enum fs_status query_old(const struct moving *moving, struct json_span ro
     if (step_query_in(ctx, ctx->step->expect_region, subject, moving->reply) == STEP_CHECK_YES) {
         return ST_OK;
     }
-    return moving->reply->code == JS_ERR_NO_CONSUMER || moving->reply->code == API_NO_STREAM
+    return moving->reply->code == JS_ERR_NO_CONSUMER || moving->reply->code == JS_ERR_NO_STREAM
                ? ST_END
                : err_set(moving->err, ST_TIMEOUT, "%.200s: %.250s", subject, ctx->text);
 }
@@ -190,7 +191,7 @@ static enum fs_status read_streams(struct moving *moving)
     struct step_ctx *ctx = moving->ctx;
     const struct plan_step *step = ctx->step;
     enum step_check old = step_query_expected(ctx, moving->reply);
-    bool is_deleted = old == STEP_CHECK_NO && moving->reply->code == API_NO_STREAM;
+    bool is_deleted = old == STEP_CHECK_NO && moving->reply->code == JS_ERR_NO_STREAM;
     bool is_replaced = old == STEP_CHECK_YES && step_info_of(moving->reply).config.is_mirror;
     if (is_deleted || is_replaced) {
         return ST_END;

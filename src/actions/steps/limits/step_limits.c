@@ -19,6 +19,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/overrides.h"
 #include "farshore/core/formats/reduced_mirror.h"
 #include "farshore/core/formats/stream_info.h"
@@ -51,8 +52,8 @@ static struct step_configure *state_of(const struct step_ctx *ctx)
 
 bool step_is_over_limit(const struct api_reply *reply)
 {
-    /* The limits on resources, streams, memory, storage, and one stream's size. */
-    static const int64_t codes[] = {10002, 10027, 10028, 10047, 10122};
+    static const int64_t codes[] = {JS_ERR_ACCOUNT_FULL, JS_ERR_MAX_STREAMS, JS_ERR_NO_MEMORY,
+                                    JS_ERR_NO_STORAGE, JS_ERR_MAX_BYTES_TOO_LARGE};
     bool is_over = false;
     for (size_t i = 0; i < ARRAY_COUNT(codes); i++) {
         is_over = is_over || reply->code == codes[i];

@@ -15,6 +15,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/reduced_mirror.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/edit.h"
@@ -41,8 +42,8 @@ static enum fs_status send_limit(struct step_ctx *ctx, struct json_span config, 
                              : status;
     status = status == ST_OK ? step_change(ctx, subject, body.text, &reply, err) : status;
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        bool is_final =
-            reply.outcome == OUTCOME_REFUSED && !reply.is_unsent && reply.code != API_LEADERLESS;
+        bool is_final = reply.outcome == OUTCOME_REFUSED && !reply.is_unsent &&
+                        reply.code != JS_ERR_NO_META_LEADER;
         status =
             err_set(err, is_final ? ST_REFUSED : ST_TIMEOUT,
                     "cannot change the max_bytes of %.100s: %.200s", ctx->step->expect, reply.text);

@@ -16,6 +16,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/json_out.h"
@@ -36,7 +37,7 @@ enum fs_status copy_query(const struct copy_pair *pair, const char *prefix,
     if (status != ST_OK || reply->outcome == OUTCOME_OK) {
         return status;
     }
-    int64_t absent = strcmp(prefix, JS_STREAM_INFO) == 0 ? API_NO_STREAM : JS_ERR_NO_MESSAGE;
+    int64_t absent = strcmp(prefix, JS_STREAM_INFO) == 0 ? JS_ERR_NO_STREAM : JS_ERR_NO_MESSAGE;
     return reply->code == absent ? ST_END
                                  : err_set(err, ST_TIMEOUT, "%.200s cannot be queried: %.200s",
                                            stream.name, reply->text);

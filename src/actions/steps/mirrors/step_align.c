@@ -19,6 +19,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/counters.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/permission.h"
 #include "farshore/core/health/view_subjects.h"
 #include "farshore/core/util/edit.h"

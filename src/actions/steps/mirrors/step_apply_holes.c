@@ -12,6 +12,7 @@
 #include "actions/steps/step.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/saved_holes.h"
 
 #define DELETES_TOGETHER 1024
@@ -59,7 +60,7 @@ static enum fs_status take_reply(struct erasing *self, const struct nats_event *
         (code == JS_ERR_DELETE_FAILED && !text_equal(text, DELETE_DENIED))) {
         return ST_OK;
     }
-    return err_set(self->err, code == 0 || code == API_LEADERLESS ? ST_TIMEOUT : ST_REFUSED,
+    return err_set(self->err, code == 0 || code == JS_ERR_NO_META_LEADER ? ST_TIMEOUT : ST_REFUSED,
                    "%.200s: %.200s", self->ctx->step->stream, text);
 }
 

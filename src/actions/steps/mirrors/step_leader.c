@@ -17,6 +17,7 @@
 #include "actions/steps/step.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/plan/plan_source_values.h"
 
@@ -153,7 +154,7 @@ static enum fs_status execute_leader(struct step_ctx *ctx, struct api_reply *rep
     for (;;) {
         enum fs_status status = step_send(ctx, reply, err);
         /* A newly elected leader may not know all servers yet, so this error is retried. */
-        bool has_no_peer = reply->outcome == OUTCOME_REFUSED && reply->code == API_NO_PEERS;
+        bool has_no_peer = reply->outcome == OUTCOME_REFUSED && reply->code == JS_ERR_NO_PEERS;
         bool is_refused = reply->outcome == OUTCOME_REFUSED && !has_no_peer;
         if (status != ST_OK || is_refused || await_leader(ctx)) {
             return status;

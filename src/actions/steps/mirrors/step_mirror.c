@@ -17,6 +17,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/promoted.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/stream_info.h"
@@ -152,7 +153,7 @@ static enum fs_status send_create(struct step_ctx *ctx, struct api_reply *reply,
     while (status == ST_OK && reply->outcome == OUTCOME_REFUSED && !wait_is_over(&wait)) {
         bool is_cycle =
             reply->code == JS_ERR_INVALID_CONFIG && strstr(reply->text, "cycle") != NULL;
-        if (!is_cycle && reply->code != API_NAME_IN_USE && reply->code != API_NO_PEERS) {
+        if (!is_cycle && reply->code != JS_ERR_NAME_IN_USE && reply->code != JS_ERR_NO_PEERS) {
             break;
         }
         status = is_cycle ? resend_promoted_config(ctx, err) : ST_OK;
@@ -174,7 +175,7 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
             : ST_OK;
     strbuf_destroy(&unchanged);
     status = status == ST_OK ? send_create(ctx, reply, err) : status;
-    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code != API_NAME_IN_USE) {
+    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NAME_IN_USE) {
         (void)queue_consumers_remove(ctx->api, &ctx->right, region, config, NULL);
     }
     return status;
@@ -339,11 +340,11 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
             wait_gone(ctx);
         }
         status = create_and_scale(ctx, is_there, reply, err);
-        if (status == ST_OK && reply->code == API_NAME_IN_USE && !is_there) {
+        if (status == ST_OK && reply->code == JS_ERR_NAME_IN_USE && !is_there) {
             status = continue_existing(ctx, reply, err);
         }
         if (status != ST_OK ||
-            (reply->outcome == OUTCOME_REFUSED && reply->code != API_NO_STREAM)) {
+            (reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NO_STREAM)) {
             break;
         }
         reserve_subjects(ctx);

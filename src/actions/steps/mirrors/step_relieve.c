@@ -12,6 +12,7 @@
 
 #include "actions/steps/step.h"
 #include "actions/steps/step_each.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/plan/plan_relieve.h"
 
@@ -54,7 +55,7 @@ static enum step_check report_deleted(struct step_ctx *ctx)
 static enum step_check check_stream(struct step_ctx *ctx)
 {
     enum step_check checked = step_check_stream(ctx);
-    if (ctx->info.code == API_NO_STREAM) {
+    if (ctx->info.code == JS_ERR_NO_STREAM) {
         return report_deleted(ctx);
     }
     if (checked != STEP_CHECK_YES) {
@@ -83,7 +84,7 @@ static enum step_check check_consumers(struct step_ctx *ctx)
     if (api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &relieve->consumers,
                            &has_silent, &err) != ST_OK) {
         (void)step_check_stream(ctx);
-        return ctx->info.code == API_NO_STREAM
+        return ctx->info.code == JS_ERR_NO_STREAM
                    ? report_deleted(ctx)
                    : step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
     }

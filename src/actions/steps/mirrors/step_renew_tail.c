@@ -13,6 +13,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
@@ -64,7 +65,7 @@ static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, 
 {
     const struct plan_step *step = ctx->step;
     enum step_check checked = step_take_stream(ctx, reply);
-    if (checked == STEP_CHECK_NO && reply->code == API_NO_STREAM) {
+    if (checked == STEP_CHECK_NO && reply->code == JS_ERR_NO_STREAM) {
         reply->outcome = OUTCOME_OK;
         return ST_OK;
     }
@@ -121,7 +122,7 @@ static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struc
                                          json_span_buf(&marked), &config, err);
     }
     status = status == ST_OK ? step_send_body(ctx, config.text, reply, err) : status;
-    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code != API_NAME_IN_USE) {
+    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NAME_IN_USE) {
         (void)queue_consumers_remove(ctx->api, &ctx->right, ctx->step->region,
                                      json_span_buf(&config), NULL);
     }
@@ -172,7 +173,7 @@ static enum step_check check_mirror_deleted(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
-    bool is_gone = checked == STEP_CHECK_NO && reply.code == API_NO_STREAM;
+    bool is_gone = checked == STEP_CHECK_NO && reply.code == JS_ERR_NO_STREAM;
     api_reply_end(&reply);
     if (!is_gone && checked != STEP_CHECK_YES) {
         return checked;

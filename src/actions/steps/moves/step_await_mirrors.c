@@ -15,6 +15,7 @@
 #include "actions/streams/move_space.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/plan/relocate.h"
 
 #define SILENT_NS (3 * NS_PER_S) /* an idle origin's first heartbeat can take 2 s */
@@ -81,7 +82,7 @@ static bool check_mirror(void *context, size_t index)
         mirror->goal = mirror->goal != 0 ? mirror->goal : info.state.last_seq + info.mirror.lag;
         mirror->follows = info.mirror.lag == 0 || info.state.last_seq >= mirror->goal;
     }
-    mirror->is_deleted = reply.code == API_NO_STREAM;
+    mirror->is_deleted = reply.code == JS_ERR_NO_STREAM;
     api_reply_end(&reply);
     return !step_is_stopping(run);
 }

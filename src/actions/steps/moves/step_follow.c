@@ -10,6 +10,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define NAME_BYTES 256
 #define MOVE_NS                                                                                    \
@@ -97,7 +98,7 @@ static enum step_check check_followed(struct step_ctx *ctx)
     enum step_check checked = step_query_info(ctx, ctx->step->stream, &reply, &info);
     if (checked == STEP_CHECK_YES) {
         checked = evaluate_placement(ctx, &info);
-    } else if (checked == STEP_CHECK_NO && reply.code == API_NO_STREAM) {
+    } else if (checked == STEP_CHECK_NO && reply.code == JS_ERR_NO_STREAM) {
         checked = step_report(ctx, STEP_CHECK_YES, "the stream does not exist: nothing to move");
     }
     api_reply_end(&reply);

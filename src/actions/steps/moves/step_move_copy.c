@@ -8,6 +8,7 @@
  */
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/stream_info.h"
 #include "step_await_mirrors.h"
@@ -29,7 +30,7 @@ static enum step_check check_identity(struct step_ctx *ctx)
     struct api_reply info = {0};
     enum step_check found = step_query_stream(ctx, ctx->step->stream, &info);
     bool is_other = found == STEP_CHECK_YES && !is_copy(ctx, step_info_of(&info).config);
-    bool is_known = found == STEP_CHECK_YES || info.code == API_NO_STREAM;
+    bool is_known = found == STEP_CHECK_YES || info.code == JS_ERR_NO_STREAM;
     api_reply_end(&info);
     ctx->query_wait_ns = 0; /* the meta leader gets the usual time */
     return is_known ? step_check_of(!is_other) : step_query_listed(ctx, ctx->step->stream);

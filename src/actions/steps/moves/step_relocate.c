@@ -31,6 +31,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/placement.h"
 #include "farshore/core/formats/server_space.h"
@@ -47,14 +48,12 @@
 #define QUERY_MOST_NS (2 * NS_PER_S)
 #define GATHER_FIRST_NS (100 * NS_PER_MS) /* four times as long while too few servers reply */
 #define GATHER_MOST_NS (1600 * NS_PER_MS)
-#define SERVERS_MOST 256              /* of a region, whose free space is compared */
-#define LEADERLESS_NS (20 * NS_PER_S) /* longer than an election */
-#define LOSSES_MOST 120               /* leader losses, which take about 5 s each */
-#define STEP_DOWN_NS (30 * NS_PER_S)  /* for an old replica to step down after the copy */
-#define RESTING_NS (10 * NS_PER_S)    /* for an accepted update to show as a move */
-#define STARTS_MOST 5                 /* accepted updates, if other clients keep undoing them */
-#define MOVE_AND_SCALE 10123 /* err_code: the update also changes the retention or replicas */
-#define MOVE_IN_PROGRESS 10124
+#define SERVERS_MOST 256                /* of a region, whose free space is compared */
+#define LEADERLESS_NS (20 * NS_PER_S)   /* longer than an election */
+#define LOSSES_MOST 120                 /* leader losses, which take about 5 s each */
+#define STEP_DOWN_NS (30 * NS_PER_S)    /* for an old replica to step down after the copy */
+#define RESTING_NS (10 * NS_PER_S)      /* for an accepted update to show as a move */
+#define STARTS_MOST 5                   /* accepted updates, if other clients keep undoing them */
 #define WAKE_FIRST_NS (400 * NS_PER_MS) /* a leader queries its new replicas again no sooner */
 #define WAKE_AGAIN_NS NS_PER_S
 #define POLL_DELAYS 6 /* the pause between two polls, in response times */
@@ -771,7 +770,7 @@ static enum fs_status remove_stray_placement(struct step_ctx *ctx, struct watch 
     ctx->body = planned;
     watch->unplaced_ns = clock_mono_ns();
     bool is_refused = status == ST_OK && reply.outcome == OUTCOME_REFUSED && !reply.is_unsent &&
-                      reply.code != API_LEADERLESS && !at->is_moving;
+                      reply.code != JS_ERR_NO_META_LEADER && !at->is_moving;
     if (is_refused) {
         status = err_set(err, ST_REFUSED,
                          "%.100s is in %.60s, but its placement was not removed: %.250s",
@@ -1093,9 +1092,11 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
     bool is_needed = !at->is_moving && !is_in_region(ctx, at);
     enum fs_status status = is_needed ? check_setbacks(ctx, at, setbacks, err) : ST_OK;
     status = status == ST_OK && is_needed ? start_move(ctx, at, claim, reply, err) : status;
-    if (status == ST_OK && (reply->code == MOVE_AND_SCALE || reply->code == MOVE_IN_PROGRESS)) {
+    if (status == ST_OK &&
+        (reply->code == JS_ERR_MOVE_AND_SCALE || reply->code == JS_ERR_MOVE_IN_PROGRESS)) {
         setbacks->crossed_ns = setbacks->crossed_ns != 0 ? setbacks->crossed_ns : clock_mono_ns();
-        wait_sleep(reply->code == MOVE_IN_PROGRESS ? WAIT_MOVE_SPACE.pause_ns : WAIT_MOVE.pause_ns);
+        wait_sleep(reply->code == JS_ERR_MOVE_IN_PROGRESS ? WAIT_MOVE_SPACE.pause_ns
+                                                          : WAIT_MOVE.pause_ns);
         return ST_END;
     }
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {

@@ -24,6 +24,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -39,7 +40,7 @@
 
 static void note_deleted(struct step_ctx *ctx)
 {
-    struct api_reply absent = {.outcome = OUTCOME_REFUSED, .code = API_NO_STREAM};
+    struct api_reply absent = {.outcome = OUTCOME_REFUSED, .code = JS_ERR_NO_STREAM};
     const char *joint = "; RESTART THE CLIENTS of its consumers ";
     char name[NAME_BYTES];
     step_pass_info(ctx, &absent, clock_mono_ns()); /* for the mirror that takes the name */
@@ -55,7 +56,7 @@ static void note_deleted(struct step_ctx *ctx)
 static enum step_check check_removed(struct step_ctx *ctx)
 {
     enum step_check checked = step_check_stream(ctx);
-    if (checked == STEP_CHECK_NO && ctx->info.code == API_NO_STREAM) {
+    if (checked == STEP_CHECK_NO && ctx->info.code == JS_ERR_NO_STREAM) {
         note_deleted(ctx);
         return STEP_CHECK_YES;
     }

@@ -18,6 +18,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/array.h"
 #include "farshore/core/formats/closed_mirror.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/json_out.h"
 
@@ -65,7 +66,7 @@ enum fs_status bridge_run_tasks(struct step_ctx *ctx, struct stream_bridge *brid
 enum step_check bridge_query(struct bridge_task *task, const char *stream)
 {
     enum step_check checked = step_query_consumer(&task->ctx, stream, task->name, &task->reply);
-    bool is_absent = task->reply.code == JS_ERR_NO_CONSUMER || task->reply.code == API_NO_STREAM;
+    bool is_absent = task->reply.code == JS_ERR_NO_CONSUMER || task->reply.code == JS_ERR_NO_STREAM;
     return checked == STEP_CHECK_NO && !is_absent ? STEP_CHECK_NO_RESPONSE : checked;
 }
 

@@ -26,6 +26,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/bucket_watch.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/reduced_mirror.h"
@@ -329,7 +330,7 @@ static enum step_check query_side(struct step_ctx *ctx, size_t side, void *info)
 /* As step_check_stream(). With has_both, the same round trip reads the origin's state. */
 static enum step_check query_sides(struct step_ctx *ctx, bool has_both)
 {
-    if (step_take_handoff(ctx) != 0 && ctx->info.code == API_NO_STREAM) {
+    if (step_take_handoff(ctx) != 0 && ctx->info.code == JS_ERR_NO_STREAM) {
         if (has_both) {
             read_origin(ctx);
         }
@@ -544,7 +545,7 @@ static enum fs_status grow(struct step_ctx *ctx, uint64_t first_seq, struct api_
 {
     enum fs_status status = add_replicas(ctx, first_seq, reply, err);
     if (status != ST_OK || reply->outcome != OUTCOME_REFUSED || reply->is_unsent ||
-        reply->code == API_LEADERLESS) {
+        reply->code == JS_ERR_NO_META_LEADER) {
         return status;
     }
     /* The source still has the messages, which api_prove_drop() checks. A run that dies after the
@@ -754,7 +755,7 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
         evaluate_creation(ctx, reply);
     }
     /* Busy servers may apply an earlier create, which timed out, after they reported no stream. */
-    if (!exists && status == ST_OK && reply->code == API_NAME_IN_USE) {
+    if (!exists && status == ST_OK && reply->code == JS_ERR_NAME_IN_USE) {
         (void)check_cloned(ctx);
         exists = step_take_stream(ctx, &found) == STEP_CHECK_YES;
     }

@@ -13,6 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/health/view_subjects.h"
@@ -74,7 +75,7 @@ static enum step_check query_origin(struct step_ctx *ctx)
      * listed without a stream. CLONE frees that. */
     bool is_gone = (copy->was_fenced || step_has_planned(ctx, "may_be_recreated")) &&
                    step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_NO &&
-                   reply.code == API_NO_STREAM;
+                   reply.code == JS_ERR_NO_STREAM;
     if (is_gone) {
         step_pass_info(ctx, &reply, clock_mono_ns()); /* for the stream that takes the name */
         return STEP_CHECK_NO;
@@ -221,7 +222,7 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
      * twice. It is purged last, because it is their only other copy if the region fails again. */
     if (status == ST_OK && step_planned_text(ctx, PLAN_TAIL, tail, sizeof(tail))) {
         status = step_empty_tail(ctx, tail, 0, reply, err);
-        if (status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != API_NO_STREAM) {
+        if (status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != JS_ERR_NO_STREAM) {
             status = err_set(err, ST_TIMEOUT, "%.255s was not purged: %.200s", tail, reply->text);
         }
     }

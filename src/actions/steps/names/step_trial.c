@@ -22,6 +22,7 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -30,7 +31,6 @@
 
 #define ANSWER_NS (10 * NS_PER_S)
 #define REPEATS 2 /* after a request without a response */
-#define TOO_MANY_STREAMS 10027
 
 struct trial {
     struct step_ctx *ctx;
@@ -56,7 +56,7 @@ static enum fs_status send_request(const struct trial *trial, const char *prefix
         .region = ctx->step->region, .subject = subject, .body = body, .wait_ns = ANSWER_NS};
     const struct api_reply *reply = trial->reply;
     enum fs_status status = api_change(ctx->api, &ctx->right, &request, trial->reply, trial->err);
-    bool is_silent = reply->outcome == OUTCOME_UNKNOWN || reply->code == API_LEADERLESS ||
+    bool is_silent = reply->outcome == OUTCOME_UNKNOWN || reply->code == JS_ERR_NO_META_LEADER ||
                      (reply->is_unsent && !reply->is_denied);
     return status == ST_OK && is_silent
                ? err_set(trial->err, ST_TIMEOUT, "the trial stream %.200s: %.250s", trial->name,
@@ -113,7 +113,8 @@ static enum fs_status try_once(struct trial *trial, const char *prefix,
         trial->reduced_bytes = reply->outcome == OUTCOME_OK ? reduced : 0;
     }
     bool fits_origin = beyond_origin <= 0 && trial->freed_bytes > 0;
-    bool origin_is_cause = trial->frees_stream && (reply->code == TOO_MANY_STREAMS || fits_origin);
+    bool origin_is_cause =
+        trial->frees_stream && (reply->code == JS_ERR_MAX_STREAMS || fits_origin);
     trial->is_computed = status == ST_OK && step_is_over_limit(reply) && origin_is_cause;
     return status;
 }
@@ -123,13 +124,13 @@ static int64_t passing_ns(const struct trial *trial)
 {
     const struct api_reply *reply = trial->reply;
     /* Before 2.12, a meta leader may reply before it has applied the previous request. */
-    if (reply->code == API_NO_STREAM || reply->code == API_NAME_IN_USE) {
+    if (reply->code == JS_ERR_NO_STREAM || reply->code == JS_ERR_NAME_IN_USE) {
         return WAIT_TRIAL_PLACED.limit_ns;
     }
     if (trial->streams > 0) { /* each of them gets its own trial next */
         return 0;
     }
-    if (reply->code == API_NO_PEERS) {
+    if (reply->code == JS_ERR_NO_PEERS) {
         return WAIT_TRIAL_PLACED.limit_ns;
     }
     return step_is_over_limit(reply) ? WAIT_TRIAL.limit_ns : 0;
@@ -158,7 +159,7 @@ static enum fs_status delete_stream(struct trial *trial)
     const struct api_reply *reply = trial->reply;
     if (!trial->exists &&
         step_query_stream(trial->ctx, trial->name, trial->reply) == STEP_CHECK_NO &&
-        reply->code == API_NO_STREAM) {
+        reply->code == JS_ERR_NO_STREAM) {
         return ST_OK;
     }
     /* The meta leader may not have applied the create yet. */
@@ -166,7 +167,7 @@ static enum fs_status delete_stream(struct trial *trial)
     enum fs_status status = ST_OK;
     do {
         status = send_request(trial, JS_STREAM_DELETE, NULL);
-    } while (status == ST_OK && reply->code == API_NO_STREAM && wait_retry(&wait));
+    } while (status == ST_OK && reply->code == JS_ERR_NO_STREAM && wait_retry(&wait));
     trial->exists = false;
     return status;
 }

@@ -8,6 +8,7 @@
 #include <inttypes.h>
 
 #include "actions/steps/step.h"
+#include "farshore/core/formats/js_errors.h"
 
 static enum step_check check_created(struct step_ctx *ctx)
 {
@@ -28,7 +29,7 @@ static enum step_check check_created(struct step_ctx *ctx)
 static bool may_pass(const struct api_reply *reply)
 {
     return reply->outcome == OUTCOME_REFUSED &&
-           (reply->code == API_NAME_IN_USE || reply->code == API_NO_PEERS ||
+           (reply->code == JS_ERR_NAME_IN_USE || reply->code == JS_ERR_NO_PEERS ||
             step_is_over_limit(reply));
 }
 

@@ -13,6 +13,7 @@
 #include "actions/steps/step.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/lifted_limits.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/health/view_subjects.h"
@@ -20,11 +21,6 @@
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
 
-#define CODE_NO_MEMORY 10028     /* err_code: insufficient memory resources */
-#define CODE_NO_STORAGE 10047    /* err_code: insufficient storage resources */
-#define CODE_NEEDS_BYTES 10113   /* err_code: the account requires max_bytes */
-#define CODE_OFFLINE 10118       /* err_code: all peers of the stream are offline */
-#define CODE_MOVING 10124        /* err_code: stream move already in progress */
 #define EXPIRY_NS (5 * NS_PER_S) /* clock skew, and the delay of a server's expiry timer */
 #define SENDS_MOST 6
 
@@ -187,11 +183,11 @@ static enum step_check check_unfenced(struct step_ctx *ctx)
 /* The limit that a refusal does not allow to be lifted, or 0. Before 2.10, retention cannot change. */
 static unsigned find_required(const struct api_reply *reply)
 {
-    if (reply->outcome != OUTCOME_REFUSED || reply->is_unsent || reply->code == CODE_OFFLINE ||
-        reply->code == API_LEADERLESS) {
+    if (reply->outcome != OUTCOME_REFUSED || reply->is_unsent ||
+        reply->code == JS_ERR_STREAM_OFFLINE || reply->code == JS_ERR_NO_META_LEADER) {
         return 0;
     }
-    return LIFTED_BIT(reply->code == CODE_NEEDS_BYTES ? LIFTED_BYTES : LIFTED_INTEREST);
+    return LIFTED_BIT(reply->code == JS_ERR_NEEDS_MAX_BYTES ? LIFTED_BYTES : LIFTED_INTEREST);
 }
 
 /* LIFTED_BIT()s of the limits in this config's note. */
@@ -345,8 +341,8 @@ static enum fs_status send_restored(struct step_ctx *ctx, const struct api_reply
         strbuf_reset(&restored);
         status = step_send_renewed(ctx, plan_renew_subjects,
                                    lifted_restore(config, fence->lifted, &restored), reply, err);
-        bool lacks_space =
-            status == ST_OK && (reply->code == CODE_NO_STORAGE || reply->code == CODE_NO_MEMORY);
+        bool lacks_space = status == ST_OK &&
+                           (reply->code == JS_ERR_NO_STORAGE || reply->code == JS_ERR_NO_MEMORY);
         refused = lacks_space ? LIFTED_BIT(LIFTED_BYTES) & find_lifted(config) & ~fence->lifted : 0;
     } while (refused != 0);
     strbuf_destroy(&restored);
@@ -371,7 +367,7 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
         status = step_send_renewed(ctx, plan_renew_subjects, config, reply, err);
     }
     api_reply_end(&info);
-    if (status == ST_OK && reply->code == CODE_MOVING) {
+    if (status == ST_OK && reply->code == JS_ERR_MOVE_IN_PROGRESS) {
         status = fence_moving(ctx, reply, err);
     }
     if (status == ST_OK && reply->outcome == OUTCOME_OK && step_has_planned(ctx, PLAN_INTERIM) &&

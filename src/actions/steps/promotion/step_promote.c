@@ -28,6 +28,7 @@
 #include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/lifted_limits.h"
 #include "farshore/core/formats/mirror_faults.h"
 #include "farshore/core/formats/move.h"
@@ -394,7 +395,8 @@ static enum fs_status send_owners(struct step_ctx *ctx, struct api_reply *reply,
     /* By the servers, or by the proof that no message is removed. */
     bool is_answered = status == ST_OK || (status == ST_REFUSED && !reply->is_namesake);
     bool is_refused = reply->outcome == OUTCOME_REFUSED && !reply->is_unsent;
-    bool is_for_config = reply->code != API_LEADERLESS && reply->code != API_SUBJECTS_OVERLAP;
+    bool is_for_config =
+        reply->code != JS_ERR_NO_META_LEADER && reply->code != JS_ERR_SUBJECTS_OVERLAP;
     if (is_answered && is_refused && is_for_config) {
         err_reset(err);
         ctx->body = plan_step_value(ctx->step, PROMOTED_FALLBACK);
@@ -432,7 +434,7 @@ static enum fs_status promote_across(struct step_ctx *ctx, struct api_reply *rep
                                 ? send_owners(ctx, reply, err)
                                 : send_settings(ctx, reply, err);
     bool may_be_reserved = noted == ST_AGAIN || noted == ST_TIMEOUT;
-    if (status == ST_OK && reply->code == API_SUBJECTS_OVERLAP && may_be_reserved) {
+    if (status == ST_OK && reply->code == JS_ERR_SUBJECTS_OVERLAP && may_be_reserved) {
         return err_set(err, ST_TIMEOUT,
                        "the stream " PAIR_NOTES " has not released the subjects of %.100s",
                        ctx->step->stream);
@@ -586,8 +588,8 @@ static enum fs_status settle_overlap(struct step_ctx *ctx, struct api_reply *rep
 {
     struct wait wait = wait_begin(WAIT_OVERLAP);
     enum fs_status status = ST_OK;
-    while (status == ST_OK && reply->code == API_SUBJECTS_OVERLAP && !explain_overlap(ctx, reply) &&
-           wait_retry(&wait)) {
+    while (status == ST_OK && reply->code == JS_ERR_SUBJECTS_OVERLAP &&
+           !explain_overlap(ctx, reply) && wait_retry(&wait)) {
         status = send_promotion(ctx, reply, err);
     }
     return status;
@@ -642,11 +644,11 @@ static enum fs_status promote(struct step_ctx *ctx, struct api_reply *reply, str
      * resume reads which. In a super-cluster the servers refuse it while the origin has the
      * subjects, so a missing fence cannot leave two writers. */
     do {
-        while (ctx->info.code == API_NO_STREAM && wait_retry(&wait)) {
+        while (ctx->info.code == JS_ERR_NO_STREAM && wait_retry(&wait)) {
             (void)step_check_stream(ctx);
         }
         status = send_promotion(ctx, reply, err);
-    } while (status == ST_OK && reply->code == API_NO_STREAM && wait_retry(&wait));
+    } while (status == ST_OK && reply->code == JS_ERR_NO_STREAM && wait_retry(&wait));
     if (status == ST_OK && ctx->step->kind == DO_PROMOTE) {
         status = settle_overlap(ctx, reply, err);
     }

@@ -23,11 +23,11 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/edit.h"
 #include "step_snapshot.h"
 
-#define NAME_TAKEN 10130
 #define IN_FLIGHT_MOST 8              /* unacknowledged chunks */
 #define PART_WAIT_NS (4 * NS_PER_S)   /* the server drops the restore after 5 s */
 #define DROPPED_NS (10 * NS_PER_S)    /* by then a server has dropped an abandoned restore */
@@ -48,7 +48,7 @@ static enum step_check check_deleted(struct step_ctx *ctx)
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     if (checked == STEP_CHECK_YES) {
         checked = step_report(ctx, STEP_CHECK_NO, "the mirror still exists");
-    } else if (checked == STEP_CHECK_NO && reply.code == API_NO_STREAM) {
+    } else if (checked == STEP_CHECK_NO && reply.code == JS_ERR_NO_STREAM) {
         checked = step_report(ctx, STEP_CHECK_YES, "the mirror is deleted");
     }
     api_reply_end(&reply);
@@ -166,7 +166,7 @@ static bool read_chunk_subject(const struct api_reply *reply, char out[NATS_SUBJ
 
 static bool is_name_taken(const struct api_reply *reply)
 {
-    return reply->code == NAME_TAKEN || reply->code == API_NAME_IN_USE;
+    return reply->code == JS_ERR_RESTORE_NAME_IN_USE || reply->code == JS_ERR_NAME_IN_USE;
 }
 
 /* One restore attempt. *is_again is set if it failed in a way that a retry may fix. */
@@ -234,7 +234,7 @@ static bool is_leftover(struct step_ctx *ctx)
 {
     struct api_reply reply = {0};
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
-    bool has_no_stream = checked == STEP_CHECK_NO && reply.code == API_NO_STREAM;
+    bool has_no_stream = checked == STEP_CHECK_NO && reply.code == JS_ERR_NO_STREAM;
     bool is_unused =
         checked == STEP_CHECK_YES && step_has_subjects(ctx, json_span_buf(&reply.body));
     api_reply_end(&reply);

@@ -32,6 +32,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
@@ -43,8 +44,6 @@
 #define FIRING_NS (2 * NS_PER_S) /* this close to its time, a server may be firing a schedule */
 #define SLICE_MESSAGES 8
 #define SLICES_MOST 1024
-#define OVERTAKEN 10071 /* this code and the next: wrong expected last sequence */
-#define OVERTAKEN_TOO 10164
 
 /* One schedule of a batch. Without a subject, a message is absent. */
 struct item {
@@ -230,13 +229,13 @@ static enum fs_status await_acks(struct arming *arming, struct err *err)
             break;
         }
         api_parse_reply(&reply, part->bytes, part->length);
-        if (part->status != 0 || reply.code == API_LEADERLESS) {
+        if (part->status != 0 || reply.code == JS_ERR_NO_META_LEADER) {
             status =
                 err_set(err, ST_TIMEOUT, "%.255s accepts no writes", arming->ctx->step->stream);
         } else if (reply.outcome == OUTCOME_OK) {
             bool is_firing = arming->is_firing[part->number % ARRAY_COUNT(arming->is_firing)];
             (*(is_firing ? &arming->made_up : &arming->armed))++;
-        } else if (reply.code != OVERTAKEN && reply.code != OVERTAKEN_TOO) {
+        } else if (reply.code != JS_ERR_WRONG_LAST_SEQ && reply.code != JS_ERR_WRITE_IN_FLIGHT) {
             note_refusal(arming, reply.text);
         }
         free(part);

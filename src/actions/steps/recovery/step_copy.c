@@ -25,6 +25,7 @@
 #include "farshore/base/file.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/small_json.h"
 
@@ -482,7 +483,7 @@ static enum fs_status store_record(struct step_ctx *ctx, const struct copying_st
         status = step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, mirror), body.text, &reply, err);
     }
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        bool is_lasting = reply.outcome == OUTCOME_REFUSED && reply.code != API_LEADERLESS;
+        bool is_lasting = reply.outcome == OUTCOME_REFUSED && reply.code != JS_ERR_NO_META_LEADER;
         status =
             err_set(err, is_lasting ? ST_REFUSED : ST_TIMEOUT,
                     "cannot record the copy in the metadata of %.100s: %.300s", mirror, reply.text);

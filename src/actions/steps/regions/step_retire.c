@@ -9,12 +9,12 @@
 #include "actions/steps/step.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/util/json_lines.h"
 
 #define GATHER_NS (400 * NS_PER_MS) /* doubled until every running peer has answered */
 #define GATHER_MOST_NS (15 * NS_PER_S)
-#define CHANGE_IN_PROGRESS 10202 /* err_code */
 #define NO_LEADER_TEXT "no meta leader reports its peers"
 
 /* ---- DISCARD ---- */
@@ -163,7 +163,7 @@ static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply,
                            ctx->step->expect);
         }
         enum fs_status status = step_send(ctx, reply, err);
-        if (status != ST_OK || reply->code != CHANGE_IN_PROGRESS || !wait_retry(&wait)) {
+        if (status != ST_OK || reply->code != JS_ERR_PEERS_CHANGING || !wait_retry(&wait)) {
             return status;
         }
     }

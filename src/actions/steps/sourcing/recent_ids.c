@@ -21,6 +21,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/formats/closed_mirror.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define FEW_MESSAGES 64
 #define FETCHES_MOST 3 /* round trips; each passes one gap */

@@ -34,6 +34,7 @@
 #include "farshore/base/number.h"
 #include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/counters.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/health/view_subjects.h"
 #include "farshore/core/util/edit.h"
@@ -265,9 +266,9 @@ static enum fs_status reserve_subjects(struct fill *fill)
     do {
         err_reset(fill->err);
         status = change(fill, JS_STREAM_UPDATE, fill->config.text);
-    } while (status == ST_REFUSED && fill->reply->code == API_SUBJECTS_OVERLAP &&
+    } while (status == ST_REFUSED && fill->reply->code == JS_ERR_SUBJECTS_OVERLAP &&
              is_origin_fenced(fill) && wait_retry(&wait));
-    if (status == ST_REFUSED && fill->reply->code == API_SUBJECTS_OVERLAP) {
+    if (status == ST_REFUSED && fill->reply->code == JS_ERR_SUBJECTS_OVERLAP) {
         err_reset(fill->err);
         return err_set(fill->err, status,
                        "%.100s or another stream has the subjects that %.100s needs: stop the "

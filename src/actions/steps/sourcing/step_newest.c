@@ -34,12 +34,12 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/carry.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/formats/write_probe_header.h"
 #include "farshore/core/util/small_json.h"
 
 #define UNSUBSCRIBED "unsubscribed_seq" /* ALIGN's value */
-#define OVERTAKEN 10071                 /* a write has arrived */
 #define ANSWER_NS (15 * NS_PER_S)
 #define RECORD_BYTES 64 /* at most, beside a message's subject, headers and payload */
 
@@ -225,7 +225,7 @@ static enum fs_status publish_copy(struct moving *moving)
         bool is_stored = json_is_text(ack, "stream", ctx->step->stream) && !json_has(ack, "error");
         moving->old_seq = is_stored ? moving->message.seq : 0;
         moving->new_seq = is_stored ? json_u64(ack, "seq") : 0;
-        status = is_stored || moving->reply->code == OVERTAKEN
+        status = is_stored || moving->reply->code == JS_ERR_WRONG_LAST_SEQ
                      ? ST_OK
                      : err_set(moving->err, ST_REFUSED, "%s", moving->reply->text);
     }

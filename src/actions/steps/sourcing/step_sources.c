@@ -20,6 +20,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/overrides.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/plan/plan_source_values.h"
@@ -188,7 +189,7 @@ static enum step_check check_source(struct step_ctx *ctx)
         }
         step_note(ctx, "the source of %.255s is %schanged", ctx->step->expect,
                   checked == STEP_CHECK_YES ? "" : "not ");
-    } else if (info.code == API_NO_STREAM) {
+    } else if (info.code == JS_ERR_NO_STREAM) {
         checked = step_report(ctx, STEP_CHECK_YES, "%.255s no longer exists", ctx->step->expect);
     }
     api_reply_end(&info);
@@ -349,7 +350,7 @@ static enum fs_status inspect_source(struct step_ctx *ctx, const char *name, boo
                          step_query_stream(ctx, name, &reply) == STEP_CHECK_YES;
     const struct stream_info info = step_info_of(&reply);
     bool is_copying = has_responded && info.config.is_mirror;
-    bool is_missing = reply.code == API_NO_STREAM;
+    bool is_missing = reply.code == JS_ERR_NO_STREAM;
     *is_recreated = is_failed_over || (has_responded && info.created_ns > position->at_ns);
     api_reply_end(&reply);
     return is_failed_over && (is_copying || is_missing)

@@ -6,12 +6,12 @@
 #include "farshore/core/plan/get_bridge.h"
 
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 
 #define LOOK_NS (250 * NS_PER_MS)
 #define LAG_MOST 100
 #define SILENT_NS (1500 * NS_PER_MS) /* an idle stream sends its mirror a heartbeat each second */
-#define NO_STREAM 10059
 
 bool get_bridge_asks(struct get_bridge *bridge, int64_t now_ns)
 {
@@ -25,7 +25,7 @@ bool get_bridge_asks(struct get_bridge *bridge, int64_t now_ns)
 void get_bridge_take_info(struct get_bridge *bridge, struct json_span info)
 {
     const struct stream_info copy = stream_info_of(info);
-    if (!copy.has_config && json_u64(info, "error.err_code") != NO_STREAM) {
+    if (!copy.has_config && json_u64(info, "error.err_code") != JS_ERR_NO_STREAM) {
         return;
     }
     bool is_silent = copy.mirror.active_ns < 0 || copy.mirror.active_ns > SILENT_NS;

@@ -12,6 +12,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
 
@@ -21,7 +22,6 @@
 #define LOOK_NS NS_PER_S
 #define SOON_NS (100 * NS_PER_MS) /* between two looks while a request waits for one */
 #define NEW_COPY_NS (250 * NS_PER_MS)
-#define NO_STREAM 10059
 
 static int64_t read_ns(struct json_span body, const char *name)
 {
@@ -207,7 +207,7 @@ void pull_bridge_take_info(struct pull_bridge *bridge, enum bridge_side side, st
 {
     uint64_t code = json_u64(info, "error.err_code");
     bridge->sides[side].is_asked = false;
-    if (side == BRIDGE_COPY && (code == JS_ERR_NO_CONSUMER || code == NO_STREAM)) {
+    if (side == BRIDGE_COPY && (code == JS_ERR_NO_CONSUMER || code == JS_ERR_NO_STREAM)) {
         bridge->max_waiting = 0;
     }
     if (bridge->stage != BRIDGE_SERVING || json_type(info, "config") != JSON_OBJECT) {

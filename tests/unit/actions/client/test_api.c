@@ -12,6 +12,7 @@
 #include "farshore/actions/api.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define LEADERLESS "{\"error\":{\"code\":503,\"err_code\":10008,\"description\":\"x\"}}"
 
@@ -198,7 +199,7 @@ static bool is_ignored(struct api *api, const char *subject, const char *first)
     answers[0] = first;
     answers[1] = NO_STREAM;
     assert_int_equal(api_read(api, &request, &reply, NULL), ST_OK);
-    bool has_no_stream = reply.code == API_NO_STREAM;
+    bool has_no_stream = reply.code == JS_ERR_NO_STREAM;
     api_reply_end(&reply);
     return has_no_stream;
 }

@@ -13,6 +13,7 @@
 #include "farshore/actions/own_streams.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 
 static struct fake_servers {
     bool exists[OWN_STREAM_COUNT];
@@ -99,9 +100,9 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     (void)why;
     bool exists =
         api == &other ? servers.exists_elsewhere : servers.exists[stream_of(request->subject)];
-    begin_reply(reply, servers.leaderless_reads-- > 0 ? API_LEADERLESS
+    begin_reply(reply, servers.leaderless_reads-- > 0 ? JS_ERR_NO_META_LEADER
                        : exists                       ? 0
-                                                      : API_NO_STREAM);
+                                                      : JS_ERR_NO_STREAM);
     strbuf_put(&reply->body, "{\"config\":{\"num_replicas\":3},"
                              "\"cluster\":{\"name\":\"west\",\"leader\":\"w1\"}}");
     return ST_OK;

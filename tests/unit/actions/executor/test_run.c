@@ -13,6 +13,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define FORGOTTEN_NS (150 * NS_PER_S) /* servers forget an announcement */
 
@@ -127,7 +128,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
         world.given_back += is_back;
         if (is_back && world.now_ns < world.led_again_ns) {
             reply->outcome = OUTCOME_REFUSED;
-            reply->code = API_LEADERLESS;
+            reply->code = JS_ERR_NO_META_LEADER;
             return ST_OK;
         }
         if ((!world.is_leaderless || world.is_led) && !world.is_late) {

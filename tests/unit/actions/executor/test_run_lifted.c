@@ -18,6 +18,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 
 #define FENCED(name) "{\"subjects\":[\"_FENCED." name ".>\"]}"
@@ -158,7 +159,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
         pair->is_fenced = true;
     } else if (!pair->is_fenced && strstr(request->body, "\"own.") != NULL) {
         reply->outcome = OUTCOME_REFUSED;
-        reply->code = API_SUBJECTS_OVERLAP;
+        reply->code = JS_ERR_SUBJECTS_OVERLAP;
     } else if (world.rejections > 0) {
         world.rejections--;
         reply->outcome = OUTCOME_REFUSED;

@@ -10,6 +10,7 @@
 
 #include "farshore/actions/run.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/js_errors.h"
 
 static struct world {
     int64_t now_ns;
@@ -170,7 +171,7 @@ static void a_guard_or_a_lost_quorum_still_stops_the_run(void **state)
     static const struct plan_step steps[] = {CONSUMER("good"), CONSUMER("bad"), LATER};
     RUN(steps, 10121, 1);
     assert_string_equal(world.begun, "good bad");
-    RUN(steps, API_LEADERLESS, 0);
+    RUN(steps, JS_ERR_NO_META_LEADER, 0);
     assert_string_equal(world.begun, "good bad");
 }
 

@@ -13,6 +13,7 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/plan/plan_relieve.h"
 #include "farshore/core/plan/relocate.h"
@@ -107,7 +108,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
                    "{\"state\":{\"messages\":9,\"bytes\":90,\"first_seq\":1,\"last_seq\":9}}");
     } else if (world.loses_mirror && world.deletes > 0) {
         reply->outcome = OUTCOME_REFUSED;
-        reply->code = API_NO_STREAM;
+        reply->code = JS_ERR_NO_STREAM;
     } else {
         put_mirror(&reply->body);
     }

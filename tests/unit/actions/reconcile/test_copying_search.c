@@ -17,6 +17,7 @@
 #include "actions/reconcile/short_range.h"
 #include "farshore/base/base64.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/small_json.h"
 
 #define REPLICATED 100
@@ -217,7 +218,8 @@ enum fs_status __wrap_bulk_get(struct bulk *bulk, const char *stream, const char
     struct strbuf text;
     strbuf_init(&text, alloc_heap());
     if (seq == 0 || world.refuses_lookups) {
-        strbuf_printf(&text, "{\"error\":{\"err_code\":%d}}", seq == 0 ? 10037 : API_LEADERLESS);
+        strbuf_printf(&text, "{\"error\":{\"err_code\":%d}}",
+                      seq == 0 ? 10037 : JS_ERR_NO_META_LEADER);
     } else {
         const struct stream_message message = stored(seq);
         put_reply(&message, &text);

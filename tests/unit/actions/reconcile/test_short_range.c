@@ -7,6 +7,7 @@
 
 #include "actions/reconcile/short_range.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/js_errors.h"
 
 static unsigned requests;
 static uint64_t silent_seq; /* its request gets no reply */

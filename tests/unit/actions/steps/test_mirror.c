@@ -11,6 +11,7 @@
 
 #include "actions/steps/step.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/js_errors.h"
 
 /* A mirrors M, which has the messages 1 to 9. */
 static struct world {
@@ -125,7 +126,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
         world.deleted++;
     } else if (strstr(request->subject, "CREATE.A") != NULL && world.elected_ns > 0) {
         reply->outcome = OUTCOME_REFUSED;
-        reply->code = API_NAME_IN_USE;
+        reply->code = JS_ERR_NAME_IN_USE;
     } else if (strstr(request->subject, "CREATE.A") != NULL) {
         world.made_ns = world.made++ == 0 ? world.now_ns : world.made_ns;
         world.is_there = world.made > world.lost;

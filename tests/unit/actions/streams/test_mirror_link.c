@@ -10,6 +10,7 @@
 
 #include "farshore/actions/mirror_link.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define MIRROR                                                                                     \
     "{\"config\":{\"mirror\":{\"name\":\"A\"%s}},\"created\":\"2026-01-02T00:00:00Z\","            \
@@ -57,7 +58,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
         strbuf_printf(&reply->body, "{\"created\":\"%s\"}", world.origin_created);
     } else {
         reply->outcome = OUTCOME_REFUSED;
-        reply->code = API_NO_STREAM;
+        reply->code = JS_ERR_NO_STREAM;
     }
     return ST_OK;
 }

@@ -8,6 +8,7 @@
 
 #include <cmocka.h>
 
+#include "farshore/core/formats/js_errors.h"
 #include "feeds/decode/decode_account.h"
 
 #define ENDPOINT "west" ACCOUNT_API_SUFFIX
@@ -99,7 +100,7 @@ static void an_error_or_a_cut_reply_is_no_stream(void **state)
     assert_false(decode_stream_info(json_span_text(offline), &info));
     assert_false(decode_stream_info(json_span(INFO(""), sizeof(INFO("")) - 2), &info));
     assert_true(decode_api_envelope(json_span_text(offline), &envelope));
-    assert_int_equal(envelope.code, JS_STREAM_OFFLINE);
+    assert_int_equal(envelope.code, JS_ERR_STREAM_OFFLINE);
 }
 
 static void names_that_would_change_a_subject_are_left_out(void **state)

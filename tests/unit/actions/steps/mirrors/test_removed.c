@@ -7,6 +7,7 @@
 
 #include "actions/steps/mirrors/removed.h"
 #include "farshore/base/array.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define DAY(day) "\"2026-03-" day "T00:00:00Z\""
 #define STATE(messages, first, last, first_day, more)                                              \
@@ -43,7 +44,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     strbuf_init(&reply->body, alloc_heap());
     strbuf_put(&reply->body, info != NULL ? info : "");
     reply->outcome = info != NULL ? OUTCOME_OK : OUTCOME_REFUSED;
-    reply->code = info != NULL ? 0 : API_NO_STREAM;
+    reply->code = info != NULL ? 0 : JS_ERR_NO_STREAM;
     return ST_OK;
 }
 

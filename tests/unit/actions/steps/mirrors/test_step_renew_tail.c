@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "actions/steps/step.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define TAIL "FARSHORE_TAIL_A"
 #define FOLLOWING(region) "{\"config\":{\"sources\":[{}]},\"cluster\":{\"name\":\"" region "\"}}"
@@ -43,7 +44,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     strbuf_init(&reply->body, alloc_heap());
     strbuf_put(&reply->body, info != NULL ? info : "");
     reply->outcome = info != NULL ? OUTCOME_OK : OUTCOME_REFUSED;
-    reply->code = info != NULL ? 0 : API_NO_STREAM;
+    reply->code = info != NULL ? 0 : JS_ERR_NO_STREAM;
     return ST_OK;
 }
 

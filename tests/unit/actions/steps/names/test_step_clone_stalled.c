@@ -10,6 +10,7 @@
 
 #include "actions/steps/step.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/js_errors.h"
 
 static struct servers {
     int64_t now_ns;
@@ -53,7 +54,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     strbuf_init(&reply->body, alloc_heap());
     if (is_copy && servers.is_late) {
         reply->outcome = OUTCOME_REFUSED;
-        reply->code = API_NO_STREAM;
+        reply->code = JS_ERR_NO_STREAM;
         return ST_OK;
     }
     reply->outcome = OUTCOME_OK;
@@ -76,7 +77,7 @@ enum fs_status __wrap_api_change(struct api *api, const struct api_right *right,
     if (strstr(request->subject, "CREATE") != NULL) {
         servers.is_late = false;
         reply->outcome = OUTCOME_REFUSED;
-        reply->code = API_NAME_IN_USE;
+        reply->code = JS_ERR_NAME_IN_USE;
         return ST_OK;
     }
     assert_string_equal(request->subject, "$JS.API.STREAM.DELETE.COPY");

@@ -10,6 +10,7 @@
 
 #include "actions/steps/step.h"
 #include "farshore/actions/run.h"
+#include "farshore/core/formats/js_errors.h"
 
 static struct servers {
     int64_t now_ns;
@@ -63,7 +64,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     } else { /* a dead stream does not respond */
         bool is_silent = servers.exists && !servers.is_only_listed;
         reply->outcome = is_silent ? OUTCOME_UNKNOWN : OUTCOME_REFUSED;
-        reply->code = is_silent ? 0 : API_NO_STREAM;
+        reply->code = is_silent ? 0 : JS_ERR_NO_STREAM;
     }
     return ST_OK;
 }

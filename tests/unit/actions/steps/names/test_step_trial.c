@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "actions/steps/step.h"
+#include "farshore/core/formats/js_errors.h"
 
 #define STREAMS 8
 #define BYTES 1000 /* of each stream */
@@ -40,7 +41,7 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     if (strstr(request->subject, "STREAM.INFO") != NULL) {
         servers.lookups++;
         reply->outcome = OUTCOME_REFUSED;
-        reply->code = API_NO_STREAM;
+        reply->code = JS_ERR_NO_STREAM;
     } else {
         reply->outcome = OUTCOME_OK;
     }

@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "actions/steps/step.h"
+#include "farshore/core/formats/js_errors.h"
 
 static struct servers {
     int replicas, level;
