@@ -9,10 +9,8 @@
 
 #include "farshore/base/alloc.h"
 
-static void *heap_resize(void *context, void *block, size_t old_bytes, size_t new_bytes)
+static void *heap_resize(void *, void *block, size_t, size_t new_bytes)
 {
-    (void)context;
-    (void)old_bytes;
     if (new_bytes == 0) {
         free(block);
         return NULL;
@@ -27,9 +25,8 @@ const struct fs_alloc *alloc_heap(void)
 }
 
 /* Avoids realloc(), which may free the old block without wiping it. */
-static void *wiped_resize(void *context, void *block, size_t old_bytes, size_t new_bytes)
+static void *wiped_resize(void *, void *block, size_t old_bytes, size_t new_bytes)
 {
-    (void)context;
     void *moved = new_bytes == 0 ? NULL : malloc(new_bytes);
     if (new_bytes > 0 && moved == NULL) {
         return NULL;

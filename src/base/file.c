@@ -115,7 +115,8 @@ enum fs_status file_read(const char *path, enum file_kind kind, size_t limit_byt
 {
     struct stat found = {0};
     enum fs_status status = ST_REFUSED;
-    int fd = open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | (kind == FILE_WAIT ? 0 : O_NONBLOCK));
+    AUTO(file_close_at) int fd =
+        open(path, O_RDONLY | O_CLOEXEC | O_NOCTTY | (kind == FILE_WAIT ? 0 : O_NONBLOCK));
     if (fd < 0 || fstat(fd, &found) != 0) {
         status = errno == ENOENT ? ST_NOT_FOUND : ST_IO;
     } else if (kind != FILE_REGULAR || S_ISREG(found.st_mode)) {
@@ -126,7 +127,6 @@ enum fs_status file_read(const char *path, enum file_kind kind, size_t limit_byt
     if (info != NULL) {
         *info = found;
     }
-    file_close(fd);
     return status;
 }
 
@@ -248,10 +248,8 @@ bool dir_make_all(const char *dir)
 
 bool dir_sync(const char *dir)
 {
-    int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    bool is_synced = fd >= 0 && fsync(fd) == 0;
-    file_close(fd);
-    return is_synced;
+    AUTO(file_close_at) int fd = open(dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    return fd >= 0 && fsync(fd) == 0;
 }
 
 int64_t dir_free_bytes(const char *dir)
@@ -273,14 +271,13 @@ bool dir_is_empty_but(const char *dir, const char *name)
 {
     struct dirent *entry = NULL;
     bool is_empty = true;
-    DIR *stream = opendir(dir);
+    AUTO(closedir_at) DIR *stream = opendir(dir);
     if (stream == NULL) {
         return errno == ENOENT;
     }
     while (is_empty && (entry = readdir(stream)) != NULL) {
         is_empty = is_dot(entry->d_name) || (name != NULL && strcmp(entry->d_name, name) == 0);
     }
-    closedir(stream);
     return is_empty;
 }
 
@@ -293,44 +290,40 @@ static int open_dir(int dir_fd, const char *dir)
 
 static int open_below(const char *dir, const char *name)
 {
-    int dir_fd = open_dir(AT_FDCWD, dir);
-    int fd = dir_fd < 0 ? -1 : openat(dir_fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
-    file_close(dir_fd);
-    return fd;
+    AUTO(file_close_at) int dir_fd = open_dir(AT_FDCWD, dir);
+    return dir_fd < 0 ? -1 : openat(dir_fd, name, O_RDONLY | O_NOFOLLOW | O_CLOEXEC);
 }
 
 enum fs_status dir_make_private(const char *dir, struct err *err)
 {
     struct stat info;
-    enum fs_status status = ST_OK;
     if (!dir_make(dir)) {
         return err_set_errno(err, ST_IO, errno, "cannot create %s", dir);
     }
-    int fd = open_dir(AT_FDCWD, dir);
+    AUTO(file_close_at) int fd = open_dir(AT_FDCWD, dir);
     if (fd < 0 || fstat(fd, &info) != 0) {
-        status = err_set_errno(err, ST_IO, errno, "%s", dir);
+        return err_set_errno(err, ST_IO, errno, "%s", dir);
     } else if (info.st_uid != geteuid()) {
-        status = err_set(err, ST_REFUSED, "%s belongs to another user", dir);
+        return err_set(err, ST_REFUSED, "%s belongs to another user", dir);
     } else if ((info.st_mode & 077) != 0 && fchmod(fd, 0700) != 0) {
-        status = err_set_errno(err, ST_IO, errno, "cannot make %s private", dir);
+        return err_set_errno(err, ST_IO, errno, "cannot make %s private", dir);
     }
-    file_close(fd);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status dir_make_below(char *out, size_t out_bytes, const char *dir, const char *name,
                               struct err *err)
 {
-    enum fs_status status = path_join(out, out_bytes, dir, name, err);
+    TRY(path_join(out, out_bytes, dir, name, err));
 
-    return status == ST_OK ? dir_make_private(out, err) : status;
+    return dir_make_private(out, err);
 }
 
 enum fs_status dir_write(const char *dir, const char *name, const char *text, size_t length,
                          struct err *err)
 {
     struct file_draft draft;
-    int dir_fd = open_dir(AT_FDCWD, dir);
+    AUTO(file_close_at) int dir_fd = open_dir(AT_FDCWD, dir);
     if (dir_fd < 0) {
         return err_set_errno(err, ST_IO, errno, "%s", dir);
     }
@@ -338,7 +331,6 @@ enum fs_status dir_write(const char *dir, const char *name, const char *text, si
                       file_write_all(draft.fd, text, length) &&
                       file_draft_commit(&draft, FILE_SYNC_NONE);
     file_draft_discard(&draft);
-    file_close(dir_fd);
     return is_written ? ST_OK : err_set_errno(err, ST_IO, errno, "cannot write %s/%s", dir, name);
 }
 
@@ -358,13 +350,12 @@ enum fs_status dir_write_text(const char *dir, const char *name, struct strbuf *
 enum fs_status dir_read(const char *dir, const char *name, char *out, size_t out_bytes,
                         size_t *length, struct err *err)
 {
-    int fd = open_below(dir, name);
+    AUTO(file_close_at) int fd = open_below(dir, name);
     if (fd < 0) {
         enum fs_status status = errno == ENOENT || errno == ENOTDIR ? ST_NOT_FOUND : ST_IO;
         return err_set_errno(err, status, errno, "%s/%s", dir, name);
     }
     ssize_t count = file_read_up_to(fd, out, out_bytes);
-    file_close(fd);
     if (count < 0 || (size_t)count == out_bytes) {
         return err_set(err, count < 0 ? ST_IO : ST_FULL, "%s/%s: cannot be read completely", dir,
                        name);
@@ -377,7 +368,7 @@ enum fs_status dir_read(const char *dir, const char *name, char *out, size_t out
 void dir_tail(const char *dir, const char *name, char *out, size_t out_bytes)
 {
     struct stat info;
-    int fd = open_below(dir, name);
+    AUTO(file_close_at) int fd = open_below(dir, name);
     out[0] = '\0';
     if (fd >= 0 && fstat(fd, &info) == 0) {
         off_t from = info.st_size >= (off_t)out_bytes ? info.st_size - (off_t)out_bytes + 1 : 0;
@@ -388,7 +379,6 @@ void dir_tail(const char *dir, const char *name, char *out, size_t out_bytes)
             memmove(out, first_line + 1, strlen(first_line + 1) + 1);
         }
     }
-    file_close(fd);
 }
 
 bool dir_has(const char *dir, const char *name)
@@ -422,11 +412,10 @@ static bool remove_entry(int dir_fd, const char *name, int depth)
 
 enum fs_status dir_remove_tree(const char *dir, const char *name, struct err *err)
 {
-    int dir_fd = open_dir(AT_FDCWD, dir);
+    AUTO(file_close_at) int dir_fd = open_dir(AT_FDCWD, dir);
     if (dir_fd < 0) {
         return errno == ENOENT ? ST_OK : err_set_errno(err, ST_IO, errno, "%s", dir);
     }
     bool is_removed = remove_entry(dir_fd, name, REMOVE_DEPTH);
-    file_close(dir_fd);
     return is_removed ? ST_OK : err_set_errno(err, ST_IO, errno, "cannot remove %s/%s", dir, name);
 }

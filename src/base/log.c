@@ -24,6 +24,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/file.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 
 #define LOG_RAW_BYTES 1024
 #define LOG_LINE_BYTES 2048
@@ -49,23 +50,21 @@ enum fs_status log_open(const char *path, enum log_level most_detail, struct err
         return err_set_errno(err, ST_IO, errno, "cannot make the log %s private", path);
     }
     log_close();
-    pthread_mutex_lock(&log_state.mutex);
+    LOCK_SCOPE(&log_state.mutex);
     log_state.fd = fd;
     log_state.lost = 0;
     atomic_store(&log_state.most_detail, (int)most_detail);
-    pthread_mutex_unlock(&log_state.mutex);
     return ST_OK;
 }
 
 void log_close(void)
 {
-    pthread_mutex_lock(&log_state.mutex);
+    LOCK_SCOPE(&log_state.mutex);
     atomic_store(&log_state.most_detail, LOG_OFF);
     if (log_state.fd >= 0) {
         close(log_state.fd);
         log_state.fd = -1;
     }
-    pthread_mutex_unlock(&log_state.mutex);
 }
 
 static const char *level_name(enum log_level level)
@@ -149,9 +148,8 @@ void log_write(enum log_level level, const char *module, const char *format, ...
         memcpy(raw + sizeof raw - sizeof cut, cut, sizeof cut);
     }
     size_t count = build_line(line, level, module, raw);
-    pthread_mutex_lock(&log_state.mutex);
+    LOCK_SCOPE(&log_state.mutex);
     if (log_state.fd >= 0) {
         write_line(line, count);
     }
-    pthread_mutex_unlock(&log_state.mutex);
 }

@@ -130,10 +130,8 @@ static void put_line(struct strbuf *line, const struct strbuf *masked)
 
 void redact_text(char out[REDACT_BYTES], const char *text, size_t length, const char *const *known)
 {
-    struct strbuf masked;
-    struct strbuf line;
-    strbuf_init(&masked, alloc_wiped());
-    strbuf_init(&line, alloc_wiped());
+    SECRET_BUF(masked);
+    SECRET_BUF(line);
     strbuf_put_bytes(&masked, text, length);
     if (!masked.has_failed && length > 0) {
         mask_words(masked.text, text, length, known);
@@ -150,6 +148,4 @@ void redact_text(char out[REDACT_BYTES], const char *text, size_t length, const 
             at++;
         }
     }
-    strbuf_destroy(&masked);
-    strbuf_destroy(&line);
 }

@@ -43,6 +43,11 @@ void strbuf_destroy(struct strbuf *buf)
     strbuf_init(buf, buf->alloc);
 }
 
+enum fs_status strbuf_check(const struct strbuf *buf, struct err *err)
+{
+    return buf->has_failed ? err_no_memory(err) : ST_OK;
+}
+
 void strbuf_reset(struct strbuf *buf)
 {
     buf->length = 0;

@@ -217,7 +217,7 @@ static enum fs_status wait_for_end(struct child *child, struct subprocess_result
                            program->name, program->max_output_bytes);
         }
         if (result->output.has_failed) {
-            return err_set(err, ST_NO_MEMORY, "out of memory");
+            return err_no_memory(err);
         }
         if (is_over) {
             return exit_status;

@@ -34,6 +34,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/mount_table.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -192,7 +193,7 @@ int system_reopen_terminal(int fd, int flags)
 static bool close_listed(int first)
 {
     alignas(struct dirent) char bytes[4096];
-    int dir = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    AUTO(file_close_at) int dir = open("/proc/self/fd", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     long length = -1;
     while (dir >= 0 && (length = syscall(SYS_getdents64, dir, bytes, sizeof(bytes))) > 0) {
         for (long at = 0; at < length;) {
@@ -205,7 +206,6 @@ static bool close_listed(int first)
             at += entry->d_reclen;
         }
     }
-    file_close(dir);
     return length == 0;
 }
 
@@ -255,7 +255,7 @@ enum fs_status system_scratch_open(struct system_scratch *scratch, const char *d
     }
     if (scratch->path == NULL) {
         file_close(scratch->fd);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     return ST_OK;
 }
@@ -408,7 +408,7 @@ static bool proc_read(pid_t pid, const char *name, struct strbuf *out)
 static bool are_threads_in(pid_t pid, const char *states, bool if_unknown)
 {
     char path[PROC_PATH_BYTES], text[1024];
-    DIR *dir = opendir(proc_path(path, pid, "task"));
+    AUTO(closedir_at) DIR *dir = opendir(proc_path(path, pid, "task"));
     if (dir == NULL) {
         return if_unknown;
     }
@@ -421,7 +421,6 @@ static bool are_threads_in(pid_t pid, const char *states, bool if_unknown)
         const char *name_end = is_read ? strrchr(text, ')') : NULL;
         are_all = name_end == NULL || name_end[1] != ' ' || strchr(states, name_end[2]) != NULL;
     }
-    (void)closedir(dir);
     return are_all;
 }
 
@@ -470,7 +469,7 @@ bool system_process_wait(const struct system_process *process, int timeout_ms)
 
 bool system_each_process(bool (*visit)(void *context, pid_t pid), void *context)
 {
-    DIR *dir = access("/proc/self", F_OK) == 0 ? opendir("/proc") : NULL;
+    AUTO(closedir_at) DIR *dir = access("/proc/self", F_OK) == 0 ? opendir("/proc") : NULL;
     if (dir == NULL) {
         return false;
     }
@@ -481,7 +480,6 @@ bool system_each_process(bool (*visit)(void *context, pid_t pid), void *context)
             break;
         }
     }
-    (void)closedir(dir);
     return true;
 }
 
@@ -499,9 +497,8 @@ bool system_process_environment(pid_t pid, struct strbuf *out)
 static bool find_shared_file(pid_t pid, const char *path, char out[FILE_PATH_BYTES])
 {
     char real[PATH_MAX];
-    struct strbuf ours, theirs;
-    strbuf_init(&ours, alloc_heap());
-    strbuf_init(&theirs, alloc_heap());
+    TEXT_BUF(ours);
+    TEXT_BUF(theirs);
     bool is_shared =
         realpath(path, real) != NULL && strlen(real) < FILE_PATH_BYTES &&
         file_read("/proc/self/mountinfo", FILE_REGULAR, PROC_TEXT_BYTES, &ours, NULL) == ST_OK &&
@@ -510,8 +507,6 @@ static bool find_shared_file(pid_t pid, const char *path, char out[FILE_PATH_BYT
     if (is_shared) {
         text_copy(out, FILE_PATH_BYTES, real);
     }
-    strbuf_destroy(&theirs);
-    strbuf_destroy(&ours);
     return is_shared;
 }
 
@@ -545,14 +540,11 @@ bool system_process_uses_dir(pid_t pid, const char *dir)
     char path[PROC_PATH_BYTES], target[FILE_PATH_BYTES];
     size_t length = strlen(dir);
     bool is_found = false;
-    DIR *fds = opendir(proc_path(path, pid, "fd"));
+    AUTO(closedir_at) DIR *fds = opendir(proc_path(path, pid, "fd"));
     for (const struct dirent *entry; fds != NULL && !is_found && (entry = readdir(fds)) != NULL;) {
         ssize_t count = readlinkat(dirfd(fds), entry->d_name, target, sizeof(target));
         is_found = count > (ssize_t)length + 1 && memcmp(target, dir, length) == 0 &&
                    target[length] == '/' && target[length + 1] != '.';
-    }
-    if (fds != NULL) {
-        (void)closedir(fds);
     }
     return is_found;
 }
@@ -561,7 +553,7 @@ bool system_process_writes(pid_t pid, const struct stat *file)
 {
     char path[PROC_PATH_BYTES];
     bool is_found = false, is_hidden = false;
-    DIR *fds = opendir(proc_path(path, pid, "fd"));
+    AUTO(closedir_at) DIR *fds = opendir(proc_path(path, pid, "fd"));
     if (fds == NULL) {
         return false;
     }
@@ -575,7 +567,6 @@ bool system_process_writes(pid_t pid, const struct stat *file)
                        (info.st_mode & S_IWUSR) != 0;
         }
     }
-    (void)closedir(fds);
     errno = is_hidden ? EACCES : 0;
     return is_found;
 }
@@ -585,7 +576,7 @@ pid_t system_lock_holder(int fd)
 {
     struct stat file;
     char line[128];
-    FILE *locks = fstat(fd, &file) == 0 ? fopen("/proc/locks", "re") : NULL;
+    AUTO(fclose_at) FILE *locks = fstat(fd, &file) == 0 ? fopen("/proc/locks", "re") : NULL;
     uint64_t holder = 0;
     while (locks != NULL && holder == 0 && fgets(line, sizeof(line), locks) != NULL) {
         const char *inode = strrchr(line, ':');
@@ -601,9 +592,6 @@ pid_t system_lock_holder(int fd)
         if (is_match && !number_parse_u64(pid, strcspn(pid, " "), &holder)) {
             break;
         }
-    }
-    if (locks != NULL) {
-        (void)fclose(locks);
     }
     return holder <= INT_MAX ? (pid_t)holder : 0;
 }

@@ -48,21 +48,16 @@ static enum fs_status decode_utf16(struct strbuf *text, struct err *err)
     }
     strbuf_destroy(text);
     *text = decoded;
-    return !has_room  ? err_set(err, ST_NO_MEMORY, "out of memory")
+    return !has_room  ? err_no_memory(err)
            : is_valid ? ST_OK
                       : err_set(err, ST_INVALID, "contains invalid UTF-16; save the file as UTF-8");
 }
 
 enum fs_status text_file_decode(struct strbuf *text, struct err *err)
 {
-    if (text->has_failed) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
-    }
+    TRY(strbuf_check(text, err));
     if (text_file_is_utf16(text->text, text->length)) {
-        enum fs_status status = decode_utf16(text, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(decode_utf16(text, err));
     } else if (strncmp(text->text, UTF8_MARK, strlen(UTF8_MARK)) == 0) {
         text->length -= strlen(UTF8_MARK);
         memmove(text->text, text->text + strlen(UTF8_MARK), text->length + 1);
@@ -92,6 +87,6 @@ enum fs_status text_file_read(const char *path, enum file_kind kind, size_t limi
         const char *cause = status == ST_REFUSED ? "not a regular file" : system_error_text(errno);
         return err_set(err, status, "%s", cause != NULL ? cause : "cannot read the file");
     }
-    status = text_file_decode(out, err);
-    return status == ST_OK && out->length > limit_bytes ? too_large(limit_bytes, err) : status;
+    TRY(text_file_decode(out, err));
+    return out->length > limit_bytes ? too_large(limit_bytes, err) : ST_OK;
 }

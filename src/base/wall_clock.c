@@ -21,6 +21,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/system.h"
+#include "farshore/base/thread.h"
 
 #define SERVERS 512
 #define TOLERANCE_NS (250 * NS_PER_MS)
@@ -115,7 +116,7 @@ static void count_votes(int64_t mono_ns)
 void wall_clock_note(const char *server, int64_t at_ns, int64_t sent_mono_ns,
                      int64_t received_mono_ns)
 {
-    pthread_mutex_lock(&wall.mutex);
+    LOCK_SCOPE(&wall.mutex);
     int64_t suspended_ns = clock_suspended_ns();
     if (wall.count > 0 && suspended_ns - wall.suspended_ns > TOLERANCE_NS) {
         wall.woke_mono_ns = clock_mono_ns(); /* earlier replies may have waited all that time */
@@ -131,7 +132,6 @@ void wall_clock_note(const char *server, int64_t at_ns, int64_t sent_mono_ns,
         row->seen_mono_ns = received_mono_ns;
         count_votes(received_mono_ns);
     }
-    pthread_mutex_unlock(&wall.mutex);
 }
 
 int64_t clock_wall_ns(void)

@@ -127,6 +127,7 @@ const char *journal_path(const struct journal *journal);
 
 /* Close the file; without journal_end() the run stays unfinished. NULL is fine. */
 void journal_close(struct journal *journal);
+DEFINE_AUTO(journal_close, struct journal *)
 
 /* Journal the outcome of a step by its status and error, and return that status. */
 enum fs_status journal_status(struct journal *journal, const char *step, enum fs_status status,

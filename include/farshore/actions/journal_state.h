@@ -84,5 +84,6 @@ enum fs_status journal_settle(struct journal *journal, size_t index, enum step_s
                               const char *text, struct err *err);
 
 void journal_state_free(struct journal_state *logged);
+DEFINE_AUTO(journal_state_free, struct journal_state *)
 
 #endif

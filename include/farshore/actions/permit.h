@@ -45,5 +45,6 @@ enum fs_status permit_check_request(const struct permit *permit, const char *sub
 /* Make every later check fail. NULL is fine. */
 void permit_revoke(struct permit *permit);
 void permit_free(struct permit *permit);
+DEFINE_AUTO(permit_free, struct permit *)
 
 #endif

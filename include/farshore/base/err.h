@@ -32,6 +32,13 @@ enum fs_status err_set(struct err *err, enum fs_status status, const char *forma
 enum fs_status err_set_errno(struct err *err, enum fs_status status, int errno_value,
                              const char *format, ...) __attribute__((format(printf, 4, 5)));
 
+/* Record that an allocation has failed, and return ST_NO_MEMORY. */
+static inline enum fs_status err_no_memory(struct err *err)
+{
+    (void)err_set(err, ST_NO_MEMORY, "out of memory");
+    return ST_NO_MEMORY;
+}
+
 /* Forget what err holds. */
 void err_reset(struct err *err);
 

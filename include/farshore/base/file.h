@@ -8,13 +8,14 @@
 #ifndef FARSHORE_BASE_FILE_H
 #define FARSHORE_BASE_FILE_H
 
+#include <dirent.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <stdio.h>
 #include <sys/stat.h>
 #include <sys/types.h>
 
 #include "farshore/base/err.h"
-#include "farshore/base/scope.h"
 #include "farshore/base/strbuf.h"
 
 #define FILE_PATH_BYTES 4096
@@ -71,7 +72,12 @@ bool file_write_at(int fd, int64_t offset, const void *bytes, size_t count);
 
 /* close(2) on an error path: keeps errno, and accepts -1. */
 void file_close(int fd);
-DEFINE_AUTO(file_close, int)
+static inline void file_close_at(const int *fd)
+{
+    file_close(*fd);
+}
+DEFINE_AUTO(closedir, DIR *)
+DEFINE_AUTO(fclose, FILE *) /* only for reading, because its result is lost */
 
 /* A file that is written under a temporary name, so that a reader sees all of it or nothing. */
 struct file_draft {

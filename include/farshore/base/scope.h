@@ -19,11 +19,13 @@
 /* Call `release` with the variable's address when its scope ends. */
 #define AUTO(release) [[gnu::cleanup(release)]]
 
-/* Define `release_at` for AUTO(), from a function that takes the value itself and accepts NULL. */
+/* Define `release_at` for AUTO(), from a function that takes a pointer. It is not called with NULL. */
 #define DEFINE_AUTO(release, type)                                                                 \
     static inline void release##_at(type *variable)                                                \
     {                                                                                              \
-        release(*variable);                                                                        \
+        if (*variable != NULL) {                                                                   \
+            (void)release(*variable);                                                              \
+        }                                                                                          \
     }
 
 /* free(3) for a variable of any pointer type. */

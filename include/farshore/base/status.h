@@ -1,8 +1,10 @@
 /*
- * status.h - the result code of every function that can fail.
+ * status.h - the result code of every function that can fail, and the means to return it early.
  */
 #ifndef FARSHORE_BASE_STATUS_H
 #define FARSHORE_BASE_STATUS_H
+
+#include "farshore/base/scope.h"
 
 enum [[nodiscard]] fs_status {
     ST_OK = 0,
@@ -24,12 +26,24 @@ enum [[nodiscard]] fs_status {
  * function owns must be released by its scope (base/scope.h). A compound literal in the call ends
  * with the TRY(), so the callee must keep no pointer to it.
  */
-#define TRY(...)                                                                                   \
+#define TRY(...) RETURN_UNLESS(enum fs_status, ST_OK, __VA_ARGS__)
+
+/* The same for another type of result, of which `good` is the one to go on with. */
+#define RETURN_UNLESS(type, good, ...)                                                             \
     do {                                                                                           \
-        const enum fs_status tried_status = (__VA_ARGS__);                                         \
-        if (tried_status != ST_OK) {                                                               \
-            return tried_status;                                                                   \
+        const type tried = (__VA_ARGS__);                                                          \
+        if (tried != (good)) {                                                                     \
+            return tried;                                                                          \
         }                                                                                          \
     } while (false)
+
+/* The earlier failure of two calls that both had to be made, or ST_OK. */
+static inline enum fs_status status_first(enum fs_status first, enum fs_status second)
+{
+    if (first != ST_OK) {
+        return first;
+    }
+    return second;
+}
 
 #endif

@@ -11,7 +11,7 @@
 #include <stdint.h>
 
 #include "farshore/base/alloc.h"
-#include "farshore/base/scope.h"
+#include "farshore/base/err.h"
 #include "farshore/base/text.h"
 
 struct strbuf {
@@ -32,6 +32,9 @@ struct strbuf strbuf_make(const struct fs_alloc *alloc);
 #define TEXT_BUF_IN(name, alloc) AUTO(strbuf_destroy) struct strbuf name = strbuf_make(alloc)
 #define TEXT_BUF(name) TEXT_BUF_IN(name, alloc_heap())
 #define SECRET_BUF(name) TEXT_BUF_IN(name, alloc_wiped())
+
+/* ST_NO_MEMORY if the buffer has dropped something, else ST_OK. */
+enum fs_status strbuf_check(const struct strbuf *buf, struct err *err);
 
 /* Empty it and keep its memory. */
 void strbuf_reset(struct strbuf *buf);

@@ -38,4 +38,15 @@ void thread_note_abandoned(void);
 /* For the end of main(): after thread_note_abandoned(), exit without those handlers. */
 void thread_exit_if_abandoned(int code);
 
+static inline pthread_mutex_t *thread_lock(pthread_mutex_t *mutex)
+{
+    pthread_mutex_lock(mutex);
+    return mutex;
+}
+DEFINE_AUTO(pthread_mutex_unlock, pthread_mutex_t *)
+
+/* Lock a mutex until the scope ends, which is after the result of its `return` has been computed. */
+#define LOCK_SCOPE(mutex)                                                                          \
+    AUTO(pthread_mutex_unlock_at) pthread_mutex_t *scope_mutex = thread_lock(mutex)
+
 #endif

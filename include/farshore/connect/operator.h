@@ -32,5 +32,6 @@ enum fs_status operator_open(struct operator_link **out, const struct operator_o
                              struct err *err);
 struct api *operator_api(const struct operator_link *link);
 void operator_close(struct operator_link *link);
+DEFINE_AUTO(operator_close, struct operator_link *)
 
 #endif

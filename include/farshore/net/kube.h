@@ -83,6 +83,7 @@ enum fs_status kube_open(struct kube_client **out, const char *kubeconfig, const
 
 /* Wipe the credentials and free the client. No call may be under way. NULL is fine. */
 void kube_close(struct kube_client *client);
+DEFINE_AUTO(kube_close, struct kube_client *)
 
 /* Clean texts that live as long as the client. */
 const char *kube_server(const struct kube_client *client); /* "https://host:port" */

@@ -38,6 +38,7 @@ struct player_place {
  */
 enum fs_status player_open(const char *path, struct player **out, struct err *err);
 void player_close(struct player *player);
+DEFINE_AUTO(player_close, struct player *)
 
 /* The model at the current position. Any call that moves may invalidate the pointer. */
 const struct model *player_model(const struct player *player);

@@ -85,6 +85,7 @@ struct recording;
  */
 enum fs_status recording_open(const char *path, struct recording **out, struct err *err);
 void recording_close(struct recording *recording);
+DEFINE_AUTO(recording_close, struct recording *)
 
 /*
  * The path of the newest recording in a folder.

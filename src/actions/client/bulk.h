@@ -22,6 +22,7 @@ struct bulk;
 /* ST_NOT_FOUND without a login for the region; ST_TIMEOUT if not connected; ST_NO_MEMORY. */
 enum fs_status bulk_open(struct api *api, const char *region, struct bulk **out, struct err *err);
 void bulk_close(struct bulk *bulk);
+DEFINE_AUTO(bulk_close, struct bulk *)
 /* Never reuse this inbox: late chunks of the abandoned snapshot would corrupt another one. */
 void bulk_retire_inbox(struct bulk *bulk);
 

@@ -27,6 +27,9 @@ enum step_check {
     STEP_CHECK_NO_RESPONSE,
 };
 
+/* As TRY(), in a function that returns a step_check: any result but STEP_CHECK_YES is returned. */
+#define TRY_CHECK(...) RETURN_UNLESS(enum step_check, STEP_CHECK_YES, __VA_ARGS__)
+
 /* A list of named JSON values that steps record for the later steps of their stream. */
 struct step_value;
 

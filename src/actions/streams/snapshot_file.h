@@ -42,5 +42,6 @@ enum fs_status snapshot_file_check(struct snapshot_file *file, const char *hash,
 
 /* Close a reader or writer. A new file without snapshot_file_keep() is removed. NULL is fine. */
 void snapshot_file_close(struct snapshot_file *file);
+DEFINE_AUTO(snapshot_file_close, struct snapshot_file *)
 
 #endif

@@ -42,6 +42,7 @@ struct stream_reader;
 enum fs_status stream_reader_open(struct stream_reader **out, struct api *api,
                                   const struct stream_range *range, struct err *err);
 void stream_reader_close(struct stream_reader *reader);
+DEFINE_AUTO(stream_reader_close, struct stream_reader *)
 /* End the reading, so that another thread may close the reader while this one opens the next. */
 void stream_reader_stop(struct stream_reader *reader);
 

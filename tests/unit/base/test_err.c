@@ -23,7 +23,7 @@ static void first_failure_wins(void **state)
 {
     (void)state;
     struct err err = {0};
-    err_set(&err, ST_IO, "cause");
+    (void)err_set(&err, ST_IO, "cause");
     assert_int_equal(err_set(&err, ST_INVALID, "consequence"), ST_INVALID);
     assert_int_equal(err_set_errno(&err, ST_TIMEOUT, ENOENT, "later"), ST_TIMEOUT);
     assert_int_equal(err.status, ST_IO);
@@ -31,7 +31,7 @@ static void first_failure_wins(void **state)
     err_reset(&err);
     assert_int_equal(err.status, ST_OK);
     assert_string_equal(err.text, "");
-    err_set(&err, ST_FULL, "anew");
+    (void)err_set(&err, ST_FULL, "anew");
     assert_string_equal(err.text, "anew");
 }
 
@@ -42,7 +42,7 @@ static void errno_text_is_appended(void **state)
     assert_int_equal(err_set_errno(&err, ST_IO, ENOENT, "open %s", "x"), ST_IO);
     assert_string_equal(err.text, "open x: No such file or directory");
     err_reset(&err);
-    err_set_errno(&err, ST_IO, 99999, "odd");
+    (void)err_set_errno(&err, ST_IO, 99999, "odd");
     assert_string_equal(err.text, "odd: errno 99999");
 }
 
@@ -64,7 +64,7 @@ static void long_text_is_cut_between_characters(void **state)
             strcat(text, "\xe2\x82\xac");
         }
         struct err err = {0};
-        err_set(&err, ST_IO, "%s", text);
+        (void)err_set(&err, ST_IO, "%s", text);
         size_t length = strlen(err.text);
         assert_true(length < ERR_TEXT_BYTES && length > ERR_TEXT_BYTES - 4);
         assert_true(text_is_clean(err.text, length));

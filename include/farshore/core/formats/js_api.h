@@ -13,6 +13,7 @@
 #define FARSHORE_CORE_JS_API_H
 
 #include "farshore/base/text.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/stream_ref.h"
 
 /* ---- JetStream ---- */

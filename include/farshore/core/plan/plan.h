@@ -255,6 +255,7 @@ struct plan {
 struct plan *plan_make(const struct model *model, const struct plan_facts *facts,
                        const struct plan_request *request, const struct fs_alloc *alloc);
 void plan_destroy(struct plan *plan);
+DEFINE_AUTO(plan_destroy, struct plan *)
 
 /* Does it have DNS records, which all point to their new region already? */
 bool plan_dns_is_there(const struct plan *plan);
