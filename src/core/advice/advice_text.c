@@ -118,9 +118,8 @@ void next_text_blind(const struct next_region *region, struct next_view *out)
     COST(out, "meanwhile, run farshore on another machine");
 }
 
-void next_text_refilling(const struct next_region *region, struct next_view *out)
+void next_text_refilling(const struct next_region *, struct next_view *out)
 {
-    (void)region;
     SAY(out, "wait: this process was suspended, and is polling all regions again");
 }
 

@@ -38,9 +38,8 @@ void next_text_no_quorum(const struct next_region *region, struct next_view *out
                   : "until then no stream can be created, changed or failed over");
 }
 
-void next_text_no_leader(const struct next_region *region, struct next_view *out)
+void next_text_no_leader(const struct next_region *, struct next_view *out)
 {
-    (void)region;
     SAY(out, "wait for a JetStream meta leader: the quorum is still unknown");
 }
 

@@ -786,9 +786,8 @@ static bool fits_move(const struct next_region *region)
            region->now->survives_primary == TRI_YES;
 }
 
-static bool fits_healthy(const struct next_region *region)
+static bool fits_healthy(const struct next_region *)
 {
-    (void)region;
     return true;
 }
 

@@ -190,13 +190,12 @@ void preview_make(const struct model *model, const struct next_view *step,
                                          .omits_consumers = true,
                                          .is_without_dns = true,
                                          .is_without_kubernetes = true};
-    struct plan *plan = make_plan(model, request, verb, alloc);
+    AUTO(plan_destroy_at) struct plan *plan = make_plan(model, request, verb, alloc);
     if (evaluate(model, plan, out) == PLAN_STOPS) {
         next_command(step, out->command);
         out->instead = step->kind == NEXT_RESCUE ? find_rescue(model, &request, alloc)
                                                  : find_other_verb(model, &request, plan);
     }
-    plan_destroy(plan);
 }
 
 bool preview_needs_failover(const struct model *model)
@@ -216,11 +215,8 @@ bool preview_removes_server(const struct model *model, struct accept_list accept
                                          .omits_consumers = true,
                                          .is_without_dns = true,
                                          .is_without_kubernetes = true};
-    struct plan *plan = make_plan(model, request, VERB_FAILOVER, alloc);
-    bool is_planned =
-        plan != NULL && !plan->has_failed && plan->lack == NULL && plan->peer_removal.is_planned;
-    plan_destroy(plan);
-    return is_planned;
+    AUTO(plan_destroy_at) struct plan *plan = make_plan(model, request, VERB_FAILOVER, alloc);
+    return plan != NULL && !plan->has_failed && plan->lack == NULL && plan->peer_removal.is_planned;
 }
 
 struct event preview_event(const struct preview *preview)

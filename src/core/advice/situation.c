@@ -481,8 +481,7 @@ static void read_displaced(const struct model *model, struct situation *out)
 
 static bool can_have_tail(const struct model *model, const struct stream_row *origin)
 {
-    struct strbuf consumers;
-    strbuf_init(&consumers, model->alloc);
+    TEXT_BUF_IN(consumers, model->alloc);
     strbuf_put_char(&consumers, '[');
     for (uint32_t at = origin->first_consumer; at != ROW_NONE; at = model->consumers[at].next) {
         if (model->consumers[at].raw != NULL) {
@@ -492,11 +491,9 @@ static bool can_have_tail(const struct model *model, const struct stream_row *or
     }
     strbuf_put_char(&consumers, ']');
     bool is_from_2_15 = versions_all_from(model, ROW_NONE, 2, 15, 0) == TRI_YES;
-    bool can = !consumers.has_failed &&
-               tail_mirror_obstacle(json_span_text(origin->raw_config), json_span_buf(&consumers),
-                                    is_from_2_15 ? "2.15.0" : "2.10.0") == NULL;
-    strbuf_destroy(&consumers);
-    return can;
+    return !consumers.has_failed &&
+           tail_mirror_obstacle(json_span_text(origin->raw_config), json_span_buf(&consumers),
+                                is_from_2_15 ? "2.15.0" : "2.10.0") == NULL;
 }
 
 static bool lacks_tail(const struct model *model, const struct stream_row *origin)

@@ -205,21 +205,20 @@ static enum fs_status take_keys(struct delta_kinds *kinds, struct delta_record *
                                 const struct event *event)
 {
     const struct event_info *info = event_info(event->type);
-    enum fs_status status = ST_OK;
     FS_ASSERT(info->field_count <= DELTA_FIELDS);
-    for (size_t i = 0; i < info->field_count && status == ST_OK; i++) {
+    for (size_t i = 0; i < info->field_count; i++) {
         const struct event_field *field = &info->fields[i];
         if (!is_key(field, record->is_shared)) {
             continue;
         }
         if (field->kind == FIELD_TEXT) {
-            status = cache_text(kinds, &record->event, field, delta_text(event, field));
+            TRY(cache_text(kinds, &record->event, field, delta_text(event, field)));
         } else {
             memcpy((char *)&record->event + field->offset, (const char *)event + field->offset,
                    delta_value_bytes(field));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* One bit a field. */

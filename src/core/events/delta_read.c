@@ -79,11 +79,8 @@ static enum fs_status complete(struct event_delta *delta, const struct delta_pai
                                struct parts *parts, struct err *err)
 {
     fill_stamps(delta, parts);
-    enum fs_status status = fill_fields(pair, parts, err);
-    if (status != ST_OK) {
-        return status;
-    }
-    status = delta_store(delta, parts->event, pair);
+    TRY(fill_fields(pair, parts, err));
+    enum fs_status status = delta_store(delta, parts->event, pair);
     return status == ST_OK ? ST_OK : err_set(err, status, "no memory");
 }
 
@@ -140,10 +137,7 @@ static enum fs_status take_members(struct json_reader *in, struct parts *parts, 
             json_skip(in); /* a newer program wrote it */
             continue;
         }
-        enum fs_status status = codec_take_value(in, parts->event, field, parts->texts, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(codec_take_value(in, parts->event, field, parts->texts, err));
         parts->seen |= UINT64_C(1) << (field - parts->info->fields);
     }
     return !in->has_failed && json_next(in) == JSON_END
@@ -156,10 +150,7 @@ static enum fs_status read_members(struct event_delta *delta, struct parts *part
     struct json_reader in;
     json_begin(&in, delta->line, delta->length);
     delta->is_done = true;
-    enum fs_status status = take_members(&in, parts, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(take_members(&in, parts, err));
     struct delta_pair pair = delta_find(delta, parts->event);
     return complete(delta, &pair, parts, err);
 }

@@ -109,7 +109,7 @@ bool codec_find_type(const char *line, size_t length, enum event_type *type, str
     char name[64] = "";
     json_begin(&in, line, length);
     if (json_next(&in) != JSON_OBJECT) {
-        err_set(err, ST_INVALID, "an event must be a JSON object");
+        (void)err_set(err, ST_INVALID, "an event must be a JSON object");
         return false;
     }
     while (json_key(&in)) {
@@ -124,10 +124,10 @@ bool codec_find_type(const char *line, size_t length, enum event_type *type, str
         if (is_text) {
             json_token_text(&in, name, sizeof(name));
         }
-        err_set(err, ST_INVALID, "unknown event type \"%s\"", name);
+        (void)err_set(err, ST_INVALID, "unknown event type \"%s\"", name);
         return false;
     }
-    err_set(err, ST_INVALID, in.has_failed ? "invalid JSON" : "an event needs a \"type\"");
+    (void)err_set(err, ST_INVALID, in.has_failed ? "invalid JSON" : "an event needs a \"type\"");
     return false;
 }
 
@@ -277,10 +277,7 @@ enum fs_status event_decode(const char *line, size_t length, struct event *event
     json_begin(&in, line, length);
     json_next(&in);
     while (json_key(&in)) {
-        enum fs_status status = take_member(&in, event, info, texts, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(take_member(&in, event, info, texts, err));
     }
     if (in.has_failed || json_next(&in) != JSON_END) {
         return err_set(err, ST_INVALID, "invalid JSON after \"type\":\"%s\"", info->name);

@@ -135,7 +135,7 @@ enum fs_status delta_store(struct event_delta *delta, const struct event *event,
     enum fs_status status = store_in(delta, event, &kept.own, false, kept.agreed);
     if (kept.shared != NULL || delta_has_shared(event_info(event->type))) {
         enum fs_status second = store_in(delta, event, &kept.shared, true, kept.agreed);
-        status = status == ST_OK ? second : status;
+        status = status_first(status, second);
     }
     if (kept.own != NULL) {
         kept.own->shared = kept.shared;

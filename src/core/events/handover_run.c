@@ -73,7 +73,6 @@ static void emit_totals(const struct model *model, const char *run, const struct
 {
     struct run_phases phases;
     struct gap_view gap;
-    struct strbuf text;
     size_t streams = 0, done = 0;
     view_run_phases(model, RUN_HERE, &phases);
     view_run_streams(model, &streams, &done);
@@ -87,12 +86,11 @@ static void emit_totals(const struct model *model, const char *run, const struct
                                 .median_ns = gap.median_ns,
                                 .worst_ns = gap.worst_ns};
     text_copy(totals.worst, sizeof(totals.worst), gap.worst);
-    strbuf_init(&text, model->alloc);
+    TEXT_BUF_IN(text, model->alloc);
     run_totals_print(&totals, &phases, &text);
     if (!text.has_failed) {
         emit(model, out, &(struct event){.type = EVT_RUN_TOTALS, .u.run_totals = {run, text.text}});
     }
-    strbuf_destroy(&text);
 }
 
 static void emit_unseen_streams(const struct model *model, const struct event_sink *out)

@@ -301,25 +301,24 @@ enum fs_status snapshot_read_line(struct model *model, const char *line, size_t 
     if (table == NULL) {
         return ST_OK;
     }
-    enum fs_status status = open_row(model, table, &row_address, &row, err);
-    if (status != ST_OK || row == NULL) {
-        return status;
+    TRY(open_row(model, table, &row_address, &row, err));
+    if (row == NULL) {
+        return ST_OK;
     }
-    status = fill_row(model, table, line, length, row, err);
+    enum fs_status status = fill_row(model, table, line, length, row, err);
     /* Adopt a rejected row too, so that its strings have exactly one owner. */
     bool is_adopted = table->adopt == NULL || table->adopt(model, state_count(model, table, 0) - 1);
-    if (status == ST_OK && !is_adopted) {
-        status = err_set(err, ST_INVALID, "snapshot table %s: a row is unnamed or duplicated",
-                         table->name);
+    TRY(status);
+    if (!is_adopted) {
+        return err_set(err, ST_INVALID, "snapshot table %s: a row is unnamed or duplicated",
+                       table->name);
     }
-    return status;
+    return ST_OK;
 }
 
-static bool are_references_good(void *context, const struct state_table *table, uint32_t parent,
-                                uint32_t row, const void *bytes)
+static bool are_references_good(void *context, const struct state_table *table, uint32_t, uint32_t,
+                                const void *bytes)
 {
-    (void)parent;
-    (void)row;
     for (size_t i = 0; i < table->field_count; i++) {
         const struct state_field *field = &table->fields[i];
         if (field->kind != STATE_ROW) {

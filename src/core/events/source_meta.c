@@ -267,16 +267,13 @@ static const struct event_info events[] = {
 
 /* ---- tables ---- */
 
-static uint32_t count_claims(const struct model *model, uint32_t parent)
+static uint32_t count_claims(const struct model *, uint32_t)
 {
-    (void)model;
-    (void)parent;
     return CLAIMS;
 }
 
-static void *row_claim(struct model *model, uint32_t parent, uint32_t row)
+static void *row_claim(struct model *model, uint32_t, uint32_t row)
 {
-    (void)parent;
     return &model->meta.claims[row];
 }
 

@@ -212,17 +212,13 @@ static const char *const tri_words[] = {
 
 const struct name_table names_tri = {tri_words, ARRAY_COUNT(tri_words)};
 
-static uint32_t count_one(const struct model *model, uint32_t parent)
+static uint32_t count_one(const struct model *, uint32_t)
 {
-    (void)model;
-    (void)parent;
     return 1;
 }
 
-static void *row_model(struct model *model, uint32_t parent, uint32_t row)
+static void *row_model(struct model *model, uint32_t, uint32_t)
 {
-    (void)parent;
-    (void)row;
     return model;
 }
 
@@ -337,17 +333,15 @@ static const struct state_table model_table = {
 };
 
 /* Oldest first, so that the position of the ring does not matter. */
-static void *row_log(struct model *model, uint32_t parent, uint32_t row)
+static void *row_log(struct model *model, uint32_t, uint32_t row)
 {
-    (void)parent;
     bool is_full = model->log_count == model->limits.log_lines;
     uint32_t first = is_full ? model->log_next : 0;
     return &model->log[(first + row) % model->log_count];
 }
 
-static void *add_log(struct model *model, uint32_t parent)
+static void *add_log(struct model *model, uint32_t)
 {
-    (void)parent;
     struct change_row *row =
         model->log_count < model->limits.log_lines ? change_next_row(model) : NULL;
     if (row != NULL) {

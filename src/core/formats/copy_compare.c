@@ -206,14 +206,12 @@ bool copy_apply_settings(struct json_span mirror_config, struct json_span member
     if (compared.length == 0 || compared.length >= sizeof(value)) {
         return compared.length == 0 && apply_limits(mirror_config, members, out);
     }
-    struct strbuf limited;
-    strbuf_init(&limited, out->alloc);
+    TEXT_BUF_IN(limited, out->alloc);
     memcpy(value, compared.text, compared.length);
     bool is_applied =
         apply_limits(mirror_config, members, &limited) &&
         edit_metadata(limited.text, limited.length, &(struct edit){COPY_COMPARED_KEY, value}, 1,
                       out, NULL) == ST_OK;
-    strbuf_destroy(&limited);
     return is_applied;
 }
 

@@ -72,9 +72,8 @@ static void read_filter(struct json_reader *in, void *target)
     mirror->is_filtered = mirror->is_filtered || (filter[0] != '\0' && strcmp(filter, ">") != 0);
 }
 
-static void note_transform(struct json_reader *in, void *target)
+static void note_transform(struct json_reader *, void *target)
 {
-    (void)in;
     ((struct jsz_mirror *)target)->is_filtered = true;
 }
 

@@ -113,10 +113,9 @@ enum fs_status lifted_put(struct json_span config, int64_t at_ns, unsigned excep
 {
     struct edit edits[LIFTED_LIMITS + 1];
     struct lifted earlier;
-    struct strbuf note;
     size_t count = 0;
     bool is_lifted = lifted_read(config, &earlier);
-    strbuf_init(&note, out->alloc);
+    TEXT_BUF_IN(note, out->alloc);
     strbuf_put(&note, NOTE " at=");
     strbuf_put_i64(&note, wide_count(at_ns));
     for (enum lifted_limit i = 0; i < LIFTED_LIMITS && !is_lifted; i++) {
@@ -129,11 +128,8 @@ enum fs_status lifted_put(struct json_span config, int64_t at_ns, unsigned excep
     }
     put_description(config, &note);
     edits[count] = (struct edit){"description", note.text};
-    enum fs_status status = note.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : edit_object(config.text, config.length, edits,
-                                                          count > 0 ? count + 1 : 0, out, err);
-    strbuf_destroy(&note);
-    return status;
+    TRY(strbuf_check(&note, err));
+    return edit_object(config.text, config.length, edits, count > 0 ? count + 1 : 0, out, err);
 }
 
 struct json_span lifted_restore(struct json_span config, unsigned except, struct strbuf *buffer)
@@ -142,7 +138,6 @@ struct json_span lifted_restore(struct json_span config, unsigned except, struct
     struct edit edits[LIFTED_LIMITS + 1];
     struct lifted lifted;
     struct json_span own;
-    struct strbuf description;
     size_t count = 0;
     if (!read_note(config, &lifted, &own)) {
         return config;
@@ -157,12 +152,11 @@ struct json_span lifted_restore(struct json_span config, unsigned except, struct
                                            members[i].set != NULL ? members[i].set : numbers[i]};
         }
     }
-    strbuf_init(&description, buffer->alloc);
+    TEXT_BUF_IN(description, buffer->alloc);
     strbuf_put_char(&description, '"');
     strbuf_put_bytes(&description, own.text, own.length);
     edits[count++] = (struct edit){"description", own.length > 1 ? description.text : NULL};
     bool is_edited = !description.has_failed &&
                      edit_object(config.text, config.length, edits, count, buffer, NULL) == ST_OK;
-    strbuf_destroy(&description);
     return is_edited ? json_span_buf(buffer) : config;
 }

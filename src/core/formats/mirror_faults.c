@@ -46,15 +46,13 @@ static bool refuses_copies(const struct pair *pair, const char *field)
     return is_lower(pair, field) && stream_limit_read(pair->mirror.raw, field) < COPY_INACTIVE_NS;
 }
 
-static bool has_interest(const struct pair *pair, const char *field)
+static bool has_interest(const struct pair *pair, const char *)
 {
-    (void)field;
     return pair->mirror.retention == RETENTION_INTEREST;
 }
 
-static bool is_only_queue(const struct pair *pair, const char *field)
+static bool is_only_queue(const struct pair *pair, const char *)
 {
-    (void)field;
     return pair->mirror.is_queue && !pair->origin.is_queue;
 }
 
@@ -63,16 +61,14 @@ static bool has_limit(const struct stream_config *config)
     return config->max_msgs > 0 || config->max_bytes > 0;
 }
 
-static bool refuses_when_full(const struct pair *pair, const char *field)
+static bool refuses_when_full(const struct pair *pair, const char *)
 {
-    (void)field;
     return pair->mirror.discards_new && !pair->origin.discards_new && has_limit(&pair->mirror);
 }
 
 /* Finished jobs fill a queue's mirror, so that one has to discard them. */
-static bool drops_when_full(const struct pair *pair, const char *field)
+static bool drops_when_full(const struct pair *pair, const char *)
 {
-    (void)field;
     return pair->origin.discards_new && !pair->origin.removes_acked && has_limit(&pair->origin) &&
            !pair->mirror.discards_new && has_limit(&pair->mirror);
 }
@@ -87,9 +83,8 @@ static bool excludes_rollups(const struct pair *pair, const char *field)
     return is_added(pair, field) && pair->origin.allow_rollup_hdrs;
 }
 
-static bool is_only_in_memory(const struct pair *pair, const char *field)
+static bool is_only_in_memory(const struct pair *pair, const char *)
 {
-    (void)field;
     return pair->mirror.is_in_memory && !pair->origin.is_in_memory;
 }
 

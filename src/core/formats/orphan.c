@@ -116,33 +116,25 @@ static enum fs_status put_edited(struct json_span config, const struct edit *not
                                  struct strbuf *out, struct err *err)
 {
     static const struct edit silent = {"mirror_direct", "false"};
-    struct strbuf noted;
-    strbuf_init(&noted, out->alloc);
-    enum fs_status status = edit_metadata(config.text, config.length, notes, count, &noted, err);
-    status = status == ST_OK ? edit_object(noted.text, noted.length, &silent, 1, out, err) : status;
-    strbuf_destroy(&noted);
-    return status;
+    TEXT_BUF_IN(noted, out->alloc);
+    TRY(edit_metadata(config.text, config.length, notes, count, &noted, err));
+    return edit_object(noted.text, noted.length, &silent, 1, out, err);
 }
 
 enum fs_status orphan_put_kept(struct json_span info, struct strbuf *out, struct err *err)
 {
     struct copy_state copy;
-    struct strbuf time;
     const struct stream_info kept = stream_info_of(info);
     if (!read_led(&kept, &copy)) {
         return err_set(err, ST_INVALID, "STREAM.INFO returned no state");
     }
     /* The time is stored in milliseconds, and the other two may be from other servers' clocks. */
     int64_t at_ns = wide_later(copy.at_ns, wide_later(copy.created_ns, copy.last_ns));
-    strbuf_init(&time, out->alloc);
+    TEXT_BUF_IN(time, out->alloc);
     struct json_out json = json_out(&time);
     json_time(&json, NULL, wide_add(at_ns, NS_PER_MS));
-    enum fs_status status =
-        time.has_failed
-            ? err_set(err, ST_NO_MEMORY, "out of memory")
-            : put_edited(kept.config.raw, &(struct edit){ORPHAN_KEY, time.text}, 1, out, err);
-    strbuf_destroy(&time);
-    return status;
+    TRY(strbuf_check(&time, err));
+    return put_edited(kept.config.raw, &(struct edit){ORPHAN_KEY, time.text}, 1, out, err);
 }
 
 enum fs_status orphan_put_saved(struct json_span config, struct strbuf *out, struct err *err)

@@ -25,14 +25,13 @@
 /* Change a member in place. A missing value removes it. */
 static void set_member(struct strbuf *object, const char *name, struct json_span value)
 {
-    struct strbuf text, edited;
-    strbuf_init(&text, object->alloc);
+    struct strbuf edited;
+    TEXT_BUF_IN(text, object->alloc);
     strbuf_init(&edited, object->alloc);
     strbuf_put_bytes(&text, value.text, value.length);
     const struct edit edit = {name, value.length > 0 ? text.text : NULL};
     enum fs_status status = edit_object(object->text, object->length, &edit, 1, &edited, NULL);
     edited.has_failed = status != ST_OK || text.has_failed || object->has_failed;
-    strbuf_destroy(&text);
     strbuf_destroy(object);
     *object = edited;
 }
@@ -120,14 +119,13 @@ static void read_record(struct json_span config, const struct fs_alloc *alloc, s
 /* Put the record into the config, or remove an empty one from there. Destroys the record. */
 static void store_record(struct strbuf *record, struct strbuf *config)
 {
-    struct strbuf quoted, edited;
-    strbuf_init(&quoted, config->alloc);
+    struct strbuf edited;
+    TEXT_BUF_IN(quoted, config->alloc);
     strbuf_init(&edited, config->alloc);
     strbuf_put_json(&quoted, record->text);
     const struct edit edit = {OVERRIDES_KEY, text_equal(record->text, "{}") ? NULL : quoted.text};
     enum fs_status status = edit_metadata(config->text, config->length, &edit, 1, &edited, NULL);
     edited.has_failed = status != ST_OK || record->has_failed || config->has_failed;
-    strbuf_destroy(&quoted);
     strbuf_destroy(record);
     strbuf_destroy(config);
     *config = edited;
@@ -266,12 +264,11 @@ static void review_limit(struct review_ctx *ctx, const char *field, uint64_t hel
 static void review_source(struct review_ctx *ctx, struct json_span source, struct strbuf *sources)
 {
     char key[NUMBER_TEXT_BYTES];
-    struct strbuf reverted;
     number_print_u64(key, source_id(source));
     uint64_t start = json_u64(source, START);
     struct json_span entry = find_entry(&ctx->record, key, start);
     bool is_passed = start > 0 && has_passed(ctx->info, source, start);
-    strbuf_init(&reverted, sources->alloc);
+    TEXT_BUF_IN(reverted, sources->alloc);
     strbuf_put_bytes(&reverted, source.text, source.length);
     if (entry.length > 0 && is_passed) {
         list_field(&ctx->out->obsolete, source, START);
@@ -287,7 +284,6 @@ static void review_source(struct review_ctx *ctx, struct json_span source, struc
     }
     STRBUF_PUT(sources, sources->length > 0 ? "," : "[", reverted.text);
     sources->has_failed = sources->has_failed || reverted.has_failed;
-    strbuf_destroy(&reverted);
 }
 
 bool overrides_review(const struct stream_info *info, const struct fs_alloc *alloc,
@@ -295,12 +291,11 @@ bool overrides_review(const struct stream_info *info, const struct fs_alloc *all
 {
     struct review_ctx ctx = {.info = info, .out = out};
     struct json_span config = info->config.raw;
-    struct strbuf sources;
     strbuf_init(&out->obsolete, alloc);
     strbuf_init(&out->needed, alloc);
     strbuf_init(&out->unrecorded, alloc);
     strbuf_init(&out->config, alloc);
-    strbuf_init(&sources, alloc);
+    TEXT_BUF_IN(sources, alloc);
     strbuf_put_bytes(&out->config, config.text, config.length);
     read_record(config, alloc, &ctx.record);
     read_record(json_span(NULL, 0), alloc, &ctx.remaining);
@@ -324,7 +319,6 @@ bool overrides_review(const struct stream_info *info, const struct fs_alloc *all
 
     bool has_failed = ctx.record.has_failed || sources.has_failed || out->config.has_failed;
     strbuf_destroy(&ctx.record);
-    strbuf_destroy(&sources);
     return !has_failed;
 }
 

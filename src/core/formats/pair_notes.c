@@ -71,9 +71,8 @@ static bool put_literal(const char *subject, struct strbuf *out)
 /* A subject with a wildcard is preferred, because its reservation receives no application's message. */
 bool pair_put_reservation(struct json_span subjects, struct strbuf *out)
 {
-    struct strbuf literal;
     bool is_best = pair_subjects_match(subjects, PAIR_NOTES_SUBJECT);
-    strbuf_init(&literal, out->alloc);
+    TEXT_BUF_IN(literal, out->alloc);
     for (struct json_list list = json_list(subjects, ""); !is_best && json_list_string(&list);) {
         char subject[PERMISSION_SUBJECT_BYTES];
         if (json_get_text(list.item, "", subject, sizeof(subject)) &&
@@ -85,7 +84,6 @@ bool pair_put_reservation(struct json_span subjects, struct strbuf *out)
     }
     bool has_one = literal.length > 0 && !literal.has_failed;
     strbuf_put(out, has_one ? literal.text : "");
-    strbuf_destroy(&literal);
     return has_one;
 }
 

@@ -71,14 +71,12 @@ bool promoted_find(struct json_span notes, struct json_span info, struct promote
 
 void promoted_put_value(const struct promoted *record, struct strbuf *out)
 {
-    struct strbuf text;
-    strbuf_init(&text, out->alloc);
+    TEXT_BUF_IN(text, out->alloc);
     JSON_PUT(&text, JSON_TEXT("from", record->from), JSON_TEXT("origin", record->origin),
              JSON_UINT("seq", record->seq), JSON_INT("at", record->at_ns),
              JSON_IF(record->is_at_least, JSON_BOOL("at_least", true)));
     strbuf_put_json(out, text.text);
     out->has_failed = out->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 enum fs_status promoted_strip(struct json_span config, struct strbuf *out, struct err *err)

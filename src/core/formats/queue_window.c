@@ -84,8 +84,7 @@ enum fs_status queue_put_window(struct json_span config, struct strbuf *out, str
         return err_set(err, ST_INVALID, "the config does not describe a copy of a queue");
     }
     bool is_mirror = json_type(config, "mirror") == JSON_OBJECT;
-    struct strbuf link;
-    strbuf_init(&link, out->alloc);
+    TEXT_BUF_IN(link, out->alloc);
     strbuf_put(&link, is_mirror ? "" : "[");
     queue_window_name(copy, window);
     JSON_PUT(&link, JSON_TEXT("name", queue),
@@ -93,18 +92,14 @@ enum fs_status queue_put_window(struct json_span config, struct strbuf *out, str
                          JSON_TEXT("deliver_subject", delivery_of(window, delivery))));
     strbuf_put(&link, is_mirror ? "" : "]");
     const struct edit edit = {is_mirror ? "mirror" : "sources", link.text};
-    enum fs_status status = link.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_object(config.text, config.length, &edit, 1, out, err);
-    strbuf_destroy(&link);
-    return status;
+    TRY(strbuf_check(&link, err));
+    return edit_object(config.text, config.length, &edit, 1, out, err);
 }
 
 void queue_put_window_request(const char *queue, const char *copy, int64_t jobs, struct strbuf *out)
 {
     char window[QUEUE_WINDOW_NAME_BYTES], delivery[DELIVERY_BYTES];
-    struct strbuf description;
-    strbuf_init(&description, out->alloc);
+    TEXT_BUF_IN(description, out->alloc);
     STRBUF_PUT(&description, "farshore: feeds ", copy);
     queue_window_name(copy, window);
     JSON_PUT(out, JSON_TEXT("stream_name", queue),
@@ -115,7 +110,6 @@ void queue_put_window_request(const char *queue, const char *copy, int64_t jobs,
                          JSON_INT("idle_heartbeat", NS_PER_S), JSON_INT("max_ack_pending", jobs),
                          JSON_BOOL("sourcing", true)));
     out->has_failed = out->has_failed || description.has_failed;
-    strbuf_destroy(&description);
 }
 
 struct queue_feeds queue_feeds_of(struct json_span consumers)

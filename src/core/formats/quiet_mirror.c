@@ -25,21 +25,12 @@ enum fs_status quiet_mirror_put(struct json_span config, struct strbuf *out, str
 {
     const struct json_span member = stream_config_of(config).mirror.raw;
     const struct edit external = {"external", JSON_BODY(JSON_TEXT("api", SHARE_MIRROR_API))};
-    struct strbuf mirror, edited;
-    strbuf_init(&mirror, out->alloc);
-    strbuf_init(&edited, out->alloc);
-    enum fs_status status = edit_object(member.text, member.length, &external, 1, &mirror, err);
-    if (status == ST_OK) {
-        const struct edit edits[] = {{"mirror", mirror.text}, {"mirror_direct", "false"}};
-        status = edit_object(config.text, config.length, edits, ARRAY_COUNT(edits), &edited, err);
-    }
-    if (status == ST_OK) {
-        status =
-            edit_with_note(edited.text, edited.length, NULL, QUIET_MIRROR_KEY, "true", out, err);
-    }
-    strbuf_destroy(&edited);
-    strbuf_destroy(&mirror);
-    return status;
+    TEXT_BUF_IN(mirror, out->alloc);
+    TEXT_BUF_IN(edited, out->alloc);
+    TRY(edit_object(member.text, member.length, &external, 1, &mirror, err));
+    const struct edit edits[] = {{"mirror", mirror.text}, {"mirror_direct", "false"}};
+    TRY(edit_object(config.text, config.length, edits, ARRAY_COUNT(edits), &edited, err));
+    return edit_with_note(edited.text, edited.length, NULL, QUIET_MIRROR_KEY, "true", out, err);
 }
 
 bool quiet_mirror_has_import(struct json_span account_detail)

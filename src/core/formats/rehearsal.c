@@ -113,9 +113,8 @@ static bool is_own_config(const char *const *readable, struct json_span raw)
 }
 
 /* A wildcard subscriber behind a gateway counts as interest, so a push consumer must also be paused. */
-static bool is_silent_consumer(const char *const *readable, struct json_span body)
+static bool is_silent_consumer(const char *const *, struct json_span body)
 {
-    (void)readable;
     struct json_span target = json_get(body, "config.deliver_subject");
     bool is_pull = !is_set(target, "");
     bool has_own_target =

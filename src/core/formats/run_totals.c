@@ -43,14 +43,12 @@ void run_phases_add(struct run_phases *phases, struct counted_step step)
 
 void run_phases_label(struct run_phases *phases, const struct fs_alloc *alloc)
 {
-    struct strbuf label;
-    strbuf_init(&label, alloc);
+    TEXT_BUF_IN(label, alloc);
     for (uint32_t i = 0; i < phases->counted.count; i++) {
         strbuf_reset(&label);
         phase_put_label(&phases->counted, phases->counted.order[i], &label);
         text_copy(phases->rows[i].label, sizeof(phases->rows[i].label), label.text);
     }
-    strbuf_destroy(&label);
 }
 
 void run_totals_print(const struct run_totals *totals, const struct run_phases *phases,

@@ -101,15 +101,13 @@ void tail_mirror_put_config(const struct tail_mirror_spec *spec, struct strbuf *
 
 void tail_mirror_put_held_subjects(const char *name, uint64_t after_seq, struct strbuf *out)
 {
-    struct strbuf subject;
-    strbuf_init(&subject, out->alloc);
+    TEXT_BUF_IN(subject, out->alloc);
     strbuf_put_parts(&subject, (const char *const[]){TAIL_MIRROR_HELD, name, ".", NULL});
     strbuf_put_u64(&subject, after_seq);
     strbuf_put_char(out, '[');
     strbuf_put_json(out, subject.text);
     strbuf_put_char(out, ']');
     out->has_failed = out->has_failed || subject.has_failed;
-    strbuf_destroy(&subject);
 }
 
 bool tail_mirror_has_source(struct json_span config, const char *origin)

@@ -289,22 +289,18 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
 enum fs_status tail_record_store(const struct tail_record *record, struct json_span mirror_config,
                                  struct strbuf *out, struct err *err)
 {
-    struct strbuf text, quoted;
-    strbuf_init(&text, out->alloc);
-    strbuf_init(&quoted, out->alloc);
+    TEXT_BUF_IN(text, out->alloc);
+    TEXT_BUF_IN(quoted, out->alloc);
     tail_record_put(record, &text);
     strbuf_put_json(&quoted, text.text);
     const struct edit edits[] = {{"_nats.ver", NULL},
                                  {"_nats.level", NULL},
                                  {TAIL_RECORD_KEY, record->is_late ? NULL : quoted.text},
                                  {TAIL_RECORD_LATE_KEY, record->is_late ? quoted.text : NULL}};
-    enum fs_status status = text.has_failed || quoted.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_metadata(mirror_config.text, mirror_config.length, edits,
-                                                ARRAY_COUNT(edits), out, err);
-    strbuf_destroy(&quoted);
-    strbuf_destroy(&text);
-    return status;
+    return text.has_failed || quoted.has_failed
+               ? err_no_memory(err)
+               : edit_metadata(mirror_config.text, mirror_config.length, edits, ARRAY_COUNT(edits),
+                               out, err);
 }
 
 enum fs_status tail_record_close(struct json_span mirror_config, struct strbuf *out,

@@ -113,12 +113,12 @@ static int64_t suggest_limit(int64_t amount)
 /* NULL if no entry can cover the finding. */
 static const char *suggest_entry(const struct guard_finding *row, struct ready_facts *out)
 {
-    struct strbuf text, name;
+    struct strbuf text;
     if (!row->has_risk || row->state == GUARD_GO || row->reason.account == NULL ||
         (accept_is_counted(row->risk) && row->amount < 0)) {
         return NULL;
     }
-    strbuf_init(&name, out->alloc);
+    TEXT_BUF_IN(name, out->alloc);
     strbuf_init(&text, out->alloc);
     STRBUF_PUT(&name, row->reason.account, "/", row->reason.subject);
     strbuf_put(&text, "{stream: ");
@@ -130,7 +130,6 @@ static const char *suggest_entry(const struct guard_finding *row, struct ready_f
     }
     strbuf_put(&text, ", reason: WHY}");
     out->has_failed = out->has_failed || name.has_failed;
-    strbuf_destroy(&name);
     return keep_end(out, &text);
 }
 
@@ -347,13 +346,12 @@ static void take_findings(const struct model *model, struct plan_facts facts,
 static void take_plan(const struct model *model, const struct plan_facts *facts,
                       const struct plan *plan, struct ready_facts *out)
 {
-    struct guard_report report;
+    AUTO(guard_report_end) struct guard_report report = {0};
     take_findings(model, *facts, plan, &report, &out->plan, out);
     take_streams(model, plan, out);
     take_estimate(model, plan, out);
     out->plan.removes_server = plan->peer_removal.is_planned;
     out->plan.confirm = make_phrase(plan, &report, out);
-    guard_report_end(&report);
 }
 
 static enum ready_plan_state state_of_refusal(const struct model *model, const struct plan *plan)
@@ -395,7 +393,7 @@ void forecast_make(const struct model *model, const struct plan_facts *facts,
         explain_no_primary(model, &out->plan);
         return;
     }
-    struct plan *plan = plan_make(model, facts, request, out->alloc);
+    AUTO(plan_destroy_at) struct plan *plan = plan_make(model, facts, request, out->alloc);
     if (plan == NULL || plan->has_failed) {
         out->has_failed = true;
     } else if (plan->lack != NULL) {
@@ -404,7 +402,6 @@ void forecast_make(const struct model *model, const struct plan_facts *facts,
     } else {
         take_plan(model, facts, plan, out);
     }
-    plan_destroy(plan);
     if (out->has_failed) { /* a finding may lack its texts */
         out->plan.state = READY_PLAN_UNKNOWN;
         out->plan.count = 0;
@@ -428,7 +425,7 @@ bool forecast_reverse_request(const struct model *model, struct plan_request *re
 void forecast_make_reverse(const struct model *model, const struct plan_facts *facts,
                            const struct plan_request *request, struct ready_facts *out)
 {
-    struct plan *plan = plan_make(model, facts, request, out->alloc);
+    AUTO(plan_destroy_at) struct plan *plan = plan_make(model, facts, request, out->alloc);
     struct guard_report report;
     if (plan == NULL || plan->has_failed) {
         out->has_failed = true;
@@ -439,6 +436,5 @@ void forecast_make_reverse(const struct model *model, const struct plan_facts *f
         take_findings(model, *facts, plan, &report, &out->reverse, out);
         guard_report_end(&report);
     }
-    plan_destroy(plan);
     out->reverse.count = out->has_failed ? 0 : out->reverse.count;
 }

@@ -75,15 +75,12 @@ static const char *store_text(struct guard_report *report, const char *text)
 
 const char *guard_store_parts(struct guard_report *report, const char *const *parts)
 {
-    struct strbuf text;
-    strbuf_init(&text, report->alloc);
+    TEXT_BUF_IN(text, report->alloc);
     strbuf_put_parts(&text, parts);
     if (text.has_failed) {
         fail(report);
     }
-    const char *copy = store_text(report, text.text);
-    strbuf_destroy(&text);
-    return copy;
+    return store_text(report, text.text);
 }
 
 /* A non-NULL stream is appended to the finding's id, so that it is waived separately. */
@@ -362,7 +359,7 @@ static bool is_due(const struct guard_ctx *ctx)
 static void apply_waivers(const struct plan *plan, const struct plan_facts *facts,
                           struct guard_report *report)
 {
-    struct waiver_ids waived = {0};
+    AUTO(waiver_ids_end) struct waiver_ids waived = {0};
     for (uint32_t i = 0; i < report->count; i++) {
         struct guard_finding *row = &report->rows[i];
         if (row->is_waivable && waived.alloc == NULL) {
@@ -373,7 +370,6 @@ static void apply_waivers(const struct plan *plan, const struct plan_facts *fact
     if (waived.has_failed) {
         fail(report);
     }
-    waiver_ids_end(&waived);
 }
 
 static void evaluate(const struct model *model, const struct plan_facts *facts,

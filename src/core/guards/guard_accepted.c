@@ -92,8 +92,7 @@ static void sort_unique(struct guard_accepted *accepted)
 void guard_accepted_add(struct guard_accepted *accepted, const struct model *model,
                         const struct guard_report *report)
 {
-    struct strbuf key;
-    strbuf_init(&key, accepted->alloc);
+    TEXT_BUF_IN(key, accepted->alloc);
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
         if (row->is_waived || (row->has_risk && row->state == GUARD_GO)) {
@@ -102,7 +101,6 @@ void guard_accepted_add(struct guard_accepted *accepted, const struct model *mod
             append_key(accepted, key.text, key.length);
         }
     }
-    strbuf_destroy(&key);
     sort_unique(accepted);
 }
 
@@ -127,9 +125,8 @@ void guard_accepted_parse(struct guard_accepted *accepted, const char *text)
 uint32_t guard_accepted_apply(const struct guard_accepted *accepted, const struct model *model,
                               struct guard_report *report)
 {
-    struct strbuf key;
     uint32_t count = 0;
-    strbuf_init(&key, accepted->alloc);
+    TEXT_BUF_IN(key, accepted->alloc);
     for (uint32_t i = 0; i < report->count; i++) {
         struct guard_finding *row = &report->rows[i];
         if (row->is_waived && !covers(accepted, model, row, &key)) {
@@ -139,16 +136,14 @@ uint32_t guard_accepted_apply(const struct guard_accepted *accepted, const struc
             count++;
         }
     }
-    strbuf_destroy(&key);
     return count;
 }
 
 void guard_accepted_keep_risks(const struct guard_accepted *accepted, const struct model *model,
                                struct guard_report *report)
 {
-    struct strbuf key;
     bool has_changed = false;
-    strbuf_init(&key, accepted->alloc);
+    TEXT_BUF_IN(key, accepted->alloc);
     for (uint32_t i = 0; i < report->count; i++) {
         struct guard_finding *row = &report->rows[i];
         if (row->is_waivable && !row->is_waived) {
@@ -156,7 +151,6 @@ void guard_accepted_keep_risks(const struct guard_accepted *accepted, const stru
             has_changed = has_changed || row->is_waived;
         }
     }
-    strbuf_destroy(&key);
     if (has_changed) {
         guard_find_worst(report);
     }

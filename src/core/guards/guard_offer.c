@@ -127,8 +127,7 @@ static bool except_stopped(struct search *search, const struct plan *plan,
 static void set_offer(struct search *search, size_t first, const struct plan *others)
 {
     struct guard_offer *offer = &search->owner->offer;
-    struct strbuf list;
-    strbuf_init(&list, search->owner->alloc);
+    TEXT_BUF_IN(list, search->owner->alloc);
     for (size_t i = first; i < search->request.excepted_count; i++) {
         strbuf_put(&list, i > first ? "," : "");
         stream_ref_put(&list, search->excepted[i]);
@@ -139,7 +138,6 @@ static void set_offer(struct search *search, size_t first, const struct plan *ot
     }
     offer->except =
         list.has_failed ? NULL : guard_store_parts(search->owner, TEXT_PARTS(list.text));
-    strbuf_destroy(&list);
 }
 
 /* The remedy as a second choice: its first sentence begins with "Or". */
@@ -186,7 +184,8 @@ void guard_find_offer(const struct model *model, const struct plan_facts *facts,
     bool continues = except_stopped(&search, plan, report);
     while (continues && search.round++ < ROUNDS_MOST) {
         struct guard_report rest;
-        struct plan *others = plan_make(model, facts, &search.request, report->alloc);
+        AUTO(plan_destroy_at) struct plan *others =
+            plan_make(model, facts, &search.request, report->alloc);
         if (others == NULL) {
             return;
         }
@@ -196,7 +195,6 @@ void guard_find_offer(const struct model *model, const struct plan_facts *facts,
         }
         continues = has_lasting_stop(&rest) && except_stopped(&search, others, &rest);
         guard_report_end(&rest);
-        plan_destroy(others);
     }
     if (report->offer.except != NULL) {
         advise_offer_first(report);

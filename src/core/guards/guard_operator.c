@@ -223,14 +223,12 @@ static const struct guard *find_guard(const char *id)
 /* Report a waiver whose stream name exists in several accounts. Returns true if so. */
 static bool find_ambiguous(struct guard_ctx *ctx, const char *id, const char *clean)
 {
-    struct strbuf candidates;
-    strbuf_init(&candidates, ctx->report->alloc);
+    TEXT_BUF_IN(candidates, ctx->report->alloc);
     bool is_ambiguous = plan_put_waiver_candidates(ctx->plan, id, &candidates);
     if (is_ambiguous) {
         FIND(ctx, GUARD_STOP, 0, clean,
              " matches streams in several accounts; name one of: ", candidates.text);
     }
-    strbuf_destroy(&candidates);
     return is_ambiguous;
 }
 
@@ -296,12 +294,11 @@ const struct guard guard_waivers = {
 static void check_phrase(struct guard_ctx *ctx)
 {
     const struct plan_facts *facts = ctx->facts;
-    struct strbuf phrase;
     if (facts->is_dry) {
         NOT_APPLICABLE(ctx, "only a run requires the confirmation phrase");
         return;
     }
-    strbuf_init(&phrase, ctx->report->alloc);
+    TEXT_BUF_IN(phrase, ctx->report->alloc);
     plan_phrase(ctx->plan, facts->waivers, facts->waiver_count, &phrase);
     bool is_typed = !phrase.has_failed && text_equal(facts->typed, phrase.text);
     bool mentions_waivers = phrase_waivers(facts->typed) != NULL;
@@ -310,7 +307,6 @@ static void check_phrase(struct guard_ctx *ctx)
          !is_typed && mentions_waivers && facts->waiver_count == 0
              ? "; each waiver in the phrase also needs --waive"
              : "");
-    strbuf_destroy(&phrase);
 }
 
 const struct guard guard_phrase = {

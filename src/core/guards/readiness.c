@@ -263,19 +263,17 @@ void ready_put_item(struct ready_ctx *ctx, enum ready_result result, const char 
     const struct fs_alloc *alloc = ctx->report->alloc;
     const char *key = ctx->item_account;
     uint32_t effect_count = ctx->effect_count;
-    struct strbuf text;
     ctx->item_account = NULL;
     ctx->effect_count = 0;
     ctx->check->result = result > ctx->check->result ? result : ctx->check->result;
     if (!reserve_item(ctx)) {
         return;
     }
-    strbuf_init(&text, alloc);
+    TEXT_BUF_IN(text, alloc);
     strbuf_put_parts(&text, parts);
     struct ready_item item = {
         .result = result, .name = alloc_text(alloc, name), .text = alloc_text(alloc, text.text)};
     bool is_whole = !text.has_failed && item.name != NULL && item.text != NULL;
-    strbuf_destroy(&text);
     item.cause = ctx->cause;
     if (item.cause.section != NULL) {
         item.entry = alloc_text(alloc, ctx->entry.text);
@@ -445,7 +443,8 @@ void ready_evaluate(const struct model *model, const struct ready_facts *facts,
     memset(out, 0, sizeof(*out));
     out->alloc = alloc;
     out->at_ns = model_at_ns(model);
-    struct ready_ctx ctx = {.model = model, .facts = facts, .report = out, .facts_age_ns = -1};
+    AUTO(ready_contact_end) struct ready_ctx ctx = {
+        .model = model, .facts = facts, .report = out, .facts_age_ns = -1};
     if (facts->mono_ns > 0) {
         ctx.facts_age_ns = model_age_of_clock(model, facts->mono_ns);
     }
@@ -467,7 +466,6 @@ void ready_evaluate(const struct model *model, const struct ready_facts *facts,
     }
     ready_advise(&ctx);
     strbuf_destroy(&ctx.entry);
-    ready_contact_end(&ctx);
     out->has_failed = out->has_failed || facts->has_failed;
 }
 

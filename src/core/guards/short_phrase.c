@@ -111,14 +111,12 @@ static void put_digest(const struct plan *plan, const struct guard_report *repor
                        enum guard_state worst, struct strbuf *out)
 {
     static const char alphabet[] = "23456789abcdefghjkmnpqrstuvwxyz"; /* none looks like another */
-    struct strbuf start;
-    strbuf_init(&start, out->alloc);
+    TEXT_BUF_IN(start, out->alloc);
     plan_phrase_start(plan, (struct plan_phrase_omits){0}, &start);
     uint64_t hash = hash_text(HASH_SEED, start.text);
     if (start.has_failed || !add_reasons(report, worst, out->alloc, &hash)) {
         out->has_failed = true;
     }
-    strbuf_destroy(&start);
     hash = hash_finish(hash);
     strbuf_put_char(out, ' ');
     for (int i = 0; i < DIGEST_CHARS; i++) {
@@ -167,11 +165,10 @@ static struct guard_finding *find_refusal(struct guard_report *report)
 void short_phrase_confirm(const struct plan *plan, struct guard_report *report, const char *typed)
 {
     struct guard_finding *refusal = find_refusal(report);
-    struct strbuf phrase;
     if (refusal == NULL || typed == NULL) {
         return;
     }
-    strbuf_init(&phrase, report->alloc);
+    TEXT_BUF_IN(phrase, report->alloc);
     short_phrase(plan, report, GUARD_WARN, &phrase);
     if (!phrase.has_failed && text_equal(typed, phrase.text)) {
         refusal->state = GUARD_GO;
@@ -185,7 +182,6 @@ void short_phrase_confirm(const struct plan *plan, struct guard_report *report, 
                                                  phrase.text));
     }
     guard_find_worst(report);
-    strbuf_destroy(&phrase);
 }
 
 static bool is_word(const char *word, size_t length, const char *wanted)

@@ -14,9 +14,8 @@ static const char *itself(const char *region)
     return region;
 }
 
-static const char *none(const char *region)
+static const char *none(const char *)
 {
-    (void)region;
     return NULL;
 }
 

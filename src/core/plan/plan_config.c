@@ -95,17 +95,13 @@ static enum fs_status normalise_reported(const char *reported, size_t reported_b
 {
     struct edit edits[] = {{"_nats.ver", NULL}, {"_nats.level", NULL}, {PLAN_READERS, NULL}};
     struct json_span value = plan_find_mark(json_span(config, config_bytes));
-    struct strbuf mark;
-    strbuf_init(&mark, out->alloc);
+    TEXT_BUF_IN(mark, out->alloc);
     if (value.length > 0) {
         strbuf_put_bytes(&mark, value.text, value.length);
         edits[2].value = mark.text;
     }
-    enum fs_status status = mark.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : edit_metadata(reported, reported_bytes, edits,
-                                                            ARRAY_COUNT(edits), out, err);
-    strbuf_destroy(&mark);
-    return status;
+    TRY(strbuf_check(&mark, err));
+    return edit_metadata(reported, reported_bytes, edits, ARRAY_COUNT(edits), out, err);
 }
 
 /* Append the reported config, with the members named in `edits` taken from the planned config. */
@@ -114,7 +110,6 @@ static enum fs_status renew(const char *reported, size_t reported_bytes, const c
                             struct strbuf *out, struct err *err)
 {
     struct strbuf values[MEMBERS_MOST];
-    struct strbuf fresh;
     bool has_failed = false;
     FS_ASSERT(edit_count <= MEMBERS_MOST);
     for (size_t i = 0; i < edit_count; i++) {
@@ -126,14 +121,13 @@ static enum fs_status renew(const char *reported, size_t reported_bytes, const c
             has_failed = has_failed || values[i].has_failed;
         }
     }
-    strbuf_init(&fresh, out->alloc);
-    enum fs_status status = has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+    TEXT_BUF_IN(fresh, out->alloc);
+    enum fs_status status = has_failed ? err_no_memory(err)
                                        : normalise_reported(reported, reported_bytes, config,
                                                             config_bytes, &fresh, err);
     if (status == ST_OK) {
         status = edit_object(fresh.text, fresh.length, edits, edit_count, out, err);
     }
-    strbuf_destroy(&fresh);
     for (size_t i = 0; i < edit_count; i++) {
         strbuf_destroy(&values[i]);
     }
@@ -146,23 +140,15 @@ static enum fs_status renew_marked(struct json_span reported, struct json_span c
                                    bool has_mark, struct edit *edits, size_t edit_count,
                                    struct strbuf *out, struct err *err)
 {
-    struct strbuf marked;
-    strbuf_init(&marked, out->alloc);
-    enum fs_status status = (has_mark ? auto_mark_put : auto_mark_remove)(reported, &marked, err);
-    if (status == ST_OK &&
-        (stream_config_of(config).mirror.is_quiet || stream_config_of(reported).mirror.is_quiet)) {
-        struct strbuf plain = marked;
+    TEXT_BUF_IN(marked, out->alloc);
+    TRY((has_mark ? auto_mark_put : auto_mark_remove)(reported, &marked, err));
+    if (stream_config_of(config).mirror.is_quiet || stream_config_of(reported).mirror.is_quiet) {
+        AUTO(strbuf_destroy) struct strbuf plain = marked;
         strbuf_init(&marked, out->alloc);
-        status =
-            edit_with_note(plain.text, plain.length, NULL, QUIET_MIRROR_KEY, "true", &marked, err);
-        strbuf_destroy(&plain);
+        TRY(edit_with_note(plain.text, plain.length, NULL, QUIET_MIRROR_KEY, "true", &marked, err));
     }
-    if (status == ST_OK) {
-        status = renew(marked.text, marked.length, config.text, config.length, edits, edit_count,
-                       out, err);
-    }
-    strbuf_destroy(&marked);
-    return status;
+    return renew(marked.text, marked.length, config.text, config.length, edits, edit_count, out,
+                 err);
 }
 
 enum fs_status plan_renew(const char *reported, size_t reported_bytes, const char *config,
@@ -259,20 +245,15 @@ static enum fs_status renew_member(const char *reported, size_t reported_bytes,
 {
     struct edit edit = {name, NULL};
     struct json_span member = json_get(config, name);
-    struct strbuf value, fresh;
-    strbuf_init(&value, out->alloc);
-    strbuf_init(&fresh, out->alloc);
+    TEXT_BUF_IN(value, out->alloc);
+    TEXT_BUF_IN(fresh, out->alloc);
     if (member.length > 0) {
         strbuf_put_bytes(&value, member.text, member.length);
         edit.value = value.text;
     }
-    enum fs_status status = value.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : plan_read_config(reported, reported_bytes, &fresh, err);
-    status = status == ST_OK ? edit_object(fresh.text, fresh.length, &edit, 1, out, err) : status;
-    strbuf_destroy(&fresh);
-    strbuf_destroy(&value);
-    return status;
+    TRY(strbuf_check(&value, err));
+    TRY(plan_read_config(reported, reported_bytes, &fresh, err));
+    return edit_object(fresh.text, fresh.length, &edit, 1, out, err);
 }
 
 enum fs_status plan_renew_place(const char *reported, size_t reported_bytes, const char *config,
@@ -302,8 +283,7 @@ enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, cons
     struct json_span note = json_member(json_get(planned, "metadata"), RELOCATE_NOTE);
     bool is_set = json_type(home, "") == JSON_STRING;
     struct json_span value = is_set ? home : note;
-    struct strbuf text;
-    strbuf_init(&text, out->alloc);
+    TEXT_BUF_IN(text, out->alloc);
     if (value.length > 0) {
         strbuf_put_bytes(&text, value.text, value.length);
     }
@@ -314,16 +294,11 @@ enum fs_status plan_renew_home(const char *reported, size_t reported_bytes, cons
                                  {RELOCATE_NOTE, note.length > 0 ? text.text : NULL}};
     size_t count = ARRAY_COUNT(edits) - (is_set ? 1 : 0);
     struct json_span base = json_span(reported, reported_bytes);
-    struct strbuf closed;
-    strbuf_init(&closed, out->alloc);
-    enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
-    if (status == ST_OK && !is_set) {
-        status = tail_record_close(base, &closed, err);
+    TEXT_BUF_IN(closed, out->alloc);
+    TRY(strbuf_check(&text, err));
+    if (!is_set) {
+        TRY(tail_record_close(base, &closed, err));
         base = json_span_buf(&closed);
     }
-    status =
-        status == ST_OK ? edit_metadata(base.text, base.length, edits, count, out, err) : status;
-    strbuf_destroy(&closed);
-    strbuf_destroy(&text);
-    return status;
+    return edit_metadata(base.text, base.length, edits, count, out, err);
 }

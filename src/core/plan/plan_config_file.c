@@ -277,17 +277,16 @@ static enum fs_status not_json(struct json_span file, struct err *err)
 enum fs_status plan_parse_config_file(const char *text, size_t length,
                                       struct plan_config_parts *out, struct err *err)
 {
-    struct strbuf compact;
     if (json_type(json_span(text, length), "") != JSON_OBJECT ||
         !json_is_valid(json_span(text, length))) {
         return not_json(json_span(text, length), err);
     }
-    strbuf_init(&compact, out->raw.alloc);
+    TEXT_BUF_IN(compact, out->raw.alloc);
     json_put_compact(&compact, json_span(text, length));
-    enum fs_status status = compact.has_failed
-                                ? ST_NO_MEMORY
-                                : take_parts(json_span(compact.text, compact.length), out, err);
-    strbuf_destroy(&compact);
+    if (compact.has_failed) {
+        return ST_NO_MEMORY;
+    }
+    TRY(take_parts(json_span(compact.text, compact.length), out, err));
     bool has_failed = out->stream.has_failed || out->cluster.has_failed || out->servers.has_failed;
-    return status == ST_OK && has_failed ? ST_NO_MEMORY : status;
+    return has_failed ? ST_NO_MEMORY : ST_OK;
 }

@@ -128,14 +128,13 @@ void plan_phrase_start(const struct plan *plan, struct plan_phrase_omits omits, 
 void plan_phrase(const struct plan *plan, const struct plan_waiver *waivers, size_t waiver_count,
                  struct strbuf *out)
 {
-    struct waiver_ids waived;
+    AUTO(waiver_ids_end) struct waiver_ids waived = {0};
     plan_phrase_start(plan, (struct plan_phrase_omits){0}, out);
     waiver_ids_begin(&waived, plan, waivers, waiver_count, out->alloc);
     for (uint32_t i = 0; i < waived.count; i++) {
         STRBUF_PUT(out, i == 0 ? PHRASE_WAIVE : ",", waived.ids[i]);
     }
     out->has_failed = out->has_failed || waived.has_failed;
-    waiver_ids_end(&waived);
 }
 
 static bool is_name_char(char c)
@@ -211,7 +210,7 @@ enum fs_status plan_fill(const char *template, const struct plan_value *values, 
     }
     strbuf_put(out, from);
     if (status == ST_OK && out->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        status = err_no_memory(err);
     }
     if (status != ST_OK && out->length > before) {
         out->length = before;

@@ -15,9 +15,8 @@ static void describe(struct problem *problem, const struct stream_row *stream,
                   reader->consumer);
 }
 
-static void find(const struct model *model, struct problem_search *search)
+static void find(const struct model *, struct problem_search *search)
 {
-    (void)model;
     cause_find_consumers(search, READER_NO_LEADER, describe);
 }
 

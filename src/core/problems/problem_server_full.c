@@ -41,9 +41,8 @@ static void find(const struct model *model, struct problem_search *search)
 }
 
 /* Its Raft groups stop, and with them the meta group and farshore's own state. */
-static bool hides(const struct problem *cause, const struct problem *effect)
+static bool hides(const struct problem *, const struct problem *effect)
 {
-    (void)cause;
     return PROBLEM_IS(effect, &problem_no_writes, &problem_region, &problem_mirrors, &problem_peers,
                       &problem_quorum, &problem_stream_leaderless, &problem_consumer_leaderless,
                       &problem_source_stalled) ||

@@ -116,9 +116,9 @@ static bool edit_member(struct edit_ctx *edit_ctx, size_t key_at, struct err *er
     bool is_refused = !note_name(edit_ctx, &name);
     size_t which = find_edit(edit_ctx, &name, &is_refused);
     if (is_refused) {
-        err_set(err, ST_INVALID, "a member stands there twice: %.*s",
-                (int)(edit_ctx->in.token_length < 64 ? edit_ctx->in.token_length : 64),
-                edit_ctx->in.token);
+        (void)err_set(err, ST_INVALID, "a member stands there twice: %.*s",
+                      (int)(edit_ctx->in.token_length < 64 ? edit_ctx->in.token_length : 64),
+                      edit_ctx->in.token);
         return false;
     }
     if (!json_read_raw(&edit_ctx->in, &value, &value_bytes)) {
@@ -238,32 +238,22 @@ enum fs_status edit_metadata(const char *config, size_t config_bytes, const stru
 {
     struct edit edit = {"metadata", NULL};
     struct json_span metadata = json_get(json_span(config, config_bytes), edit.name);
-    struct strbuf rest;
-    strbuf_init(&rest, out->alloc);
+    TEXT_BUF_IN(rest, out->alloc);
     metadata = metadata.length > 0 ? metadata : json_span_text("{}");
-    enum fs_status status = edit_object(metadata.text, metadata.length, edits, count, &rest, err);
-    edit.value = status == ST_OK && !is_empty(rest.text) ? rest.text : NULL;
-    status = status == ST_OK ? edit_object(config, config_bytes, &edit, 1, out, err) : status;
-    strbuf_destroy(&rest);
-    return status;
+    TRY(edit_object(metadata.text, metadata.length, edits, count, &rest, err));
+    edit.value = !is_empty(rest.text) ? rest.text : NULL;
+    return edit_object(config, config_bytes, &edit, 1, out, err);
 }
 
 enum fs_status edit_with_note(const char *config, size_t config_bytes, const struct edit *edit,
                               const char *key, const char *text, struct strbuf *out,
                               struct err *err)
 {
-    struct strbuf quoted, noted;
-    strbuf_init(&quoted, out->alloc);
-    strbuf_init(&noted, out->alloc);
+    TEXT_BUF_IN(quoted, out->alloc);
+    TEXT_BUF_IN(noted, out->alloc);
     strbuf_put_json(&quoted, text != NULL ? text : "");
     const struct edit note = {key, text != NULL ? quoted.text : NULL};
-    enum fs_status status = quoted.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_metadata(config, config_bytes, &note, 1, &noted, err);
-    if (status == ST_OK) {
-        status = edit_object(noted.text, noted.length, edit, edit != NULL ? 1 : 0, out, err);
-    }
-    strbuf_destroy(&noted);
-    strbuf_destroy(&quoted);
-    return status;
+    TRY(strbuf_check(&quoted, err));
+    TRY(edit_metadata(config, config_bytes, &note, 1, &noted, err));
+    return edit_object(noted.text, noted.length, edit, edit != NULL ? 1 : 0, out, err);
 }

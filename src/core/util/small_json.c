@@ -48,12 +48,8 @@ void json_put_object(struct strbuf *buf, const struct json_item *items)
     json_close(&out, '}');
 }
 
-static void *refuse_to_grow(void *context, void *block, size_t old_bytes, size_t new_bytes)
+static void *refuse_to_grow(void *, void *, size_t, size_t)
 {
-    (void)context;
-    (void)block;
-    (void)old_bytes;
-    (void)new_bytes;
     return NULL;
 }
 

@@ -59,9 +59,8 @@ static bool is_complete(const struct model *model, const struct evt_kube_backup 
     return is_good(model, backup) && !view_kube_backup_lacks(model, backup, lacked);
 }
 
-static bool has_failed(const struct model *model, const struct evt_kube_backup *backup)
+static bool has_failed(const struct model *, const struct evt_kube_backup *backup)
 {
-    (void)model;
     return text_equal(backup->phase, "Failed") || text_equal(backup->phase, "PartiallyFailed") ||
            text_equal(backup->phase, "FailedValidation");
 }

@@ -49,13 +49,12 @@ static bool each_origin(struct ready_ctx *ctx, struct tally *tally,
         const struct ready_stream *mirror = &ctx->facts->streams[i];
         const struct ready_stream *origin = ready_failed_over_by(ctx, mirror);
         if (origin != NULL) {
-            struct consumer_set set;
+            AUTO(consumer_set_end) struct consumer_set set = {0};
             ready_fit_consumers(ctx, origin, mirror, ready_keeps_name(ctx, origin, mirror), &set);
             tally->streams += set.count > 0 ? 1 : 0;
             tally->consumers += set.count;
             judge(ctx, &set, ready_name_item(ctx, name, origin->account, origin->name), tally);
             ready_note_age(ctx, set.age_ns);
-            consumer_set_end(&set);
         }
     }
     ctx->item_account = NULL;
@@ -91,10 +90,9 @@ static void report_unsampled(struct ready_ctx *ctx)
 /* ---- definitions ---- */
 
 static void judge_known(struct ready_ctx *ctx, const struct consumer_set *set, const char *name,
-                        struct tally *tally)
+                        struct tally *)
 {
     struct ready_number number;
-    (void)tally;
     if (need_sample(ctx, set, name) && set->count > 0) {
         ITEM(ctx, READY_GO, name, ready_print(&number, set->count),
              " known, not counting ordered consumers");
@@ -164,12 +162,11 @@ static void judge_fit(struct ready_ctx *ctx, const struct consumer_set *set, con
                       struct tally *tally)
 {
     const char *account = ctx->item_account;
-    struct strbuf text;
     if (need_sample(ctx, set, name) && set->count > 0 && set->target.mirror_config == NULL) {
         ITEM(ctx, READY_UNKNOWN, name, "the config of ", set->pair.mirror, " is not known");
     }
     count_issues(set, tally);
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     /* The other issues are findings of G25. */
     for (enum consumer_issue issue = CONSUMER_FIRST_ADAPTED; issue < CONSUMER_ISSUES; issue++) {
         strbuf_reset(&text);
@@ -183,7 +180,6 @@ static void judge_fit(struct ready_ctx *ctx, const struct consumer_set *set, con
         }
         ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
     }
-    strbuf_destroy(&text);
 }
 
 /* A failover moves no mirror of the primary, so it recreates none of their consumers. */

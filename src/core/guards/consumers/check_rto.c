@@ -52,8 +52,7 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *strea
     bool is_missed = is_late(ctx, recovery->consumers_ns);
     uint32_t at = ctx->check->item_count;
     char name[READY_NAME_BYTES];
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     put_time(ctx, recovery, &text);
     if (recovery->waiting != NULL) {
         STRBUF_PUT(&text, "; waiting for its copy: ", recovery->waiting);
@@ -77,7 +76,6 @@ static void judge_stream(struct ready_ctx *ctx, const struct ready_stream *strea
     }
     ctx->check->is_unchecked = ctx->check->is_unchecked || recovery->is_partial;
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 static void report_slowest(struct ready_ctx *ctx, const struct ready_stream *slowest)

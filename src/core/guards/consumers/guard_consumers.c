@@ -128,8 +128,7 @@ static bool check_consumers_known(struct guard_ctx *ctx, const struct plan_strea
 static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
                        const struct consumer_set *set, enum consumer_issue issue)
 {
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     bool is_found = consumer_issue_put(set, issue, &text) > 0;
     bool is_warning = is_found && (issue < CONSUMER_FIRST_ADAPTED || issue == CONSUMER_POLICY);
     if (is_found) {
@@ -154,7 +153,6 @@ static bool find_issue(struct guard_ctx *ctx, const struct plan_stream *stream,
         guard_set_risk(ctx, RISK_CONSUMERS, -1);
     }
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
     return is_warning;
 }
 
@@ -172,7 +170,7 @@ static void note_abandoned(struct guard_ctx *ctx, const struct plan_stream *stre
 static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream,
                          struct tally *tally)
 {
-    struct consumer_set set;
+    AUTO(consumer_set_end) struct consumer_set set = {0};
     bool keeps_policies =
         stream->naming.has_name || strategy_is_across_domains(ctx->plan->strategy);
     plan_fit_consumers(ctx->model, stream, ctx->report->alloc, &set);
@@ -193,14 +191,12 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
     tally->created += set.count;
     tally->age_ns = wide_later(tally->age_ns, set.age_ns);
     ctx->report->has_failed = ctx->report->has_failed || set.has_failed;
-    consumer_set_end(&set);
 }
 
 /* Only count an earlier run's recorded consumers: they were checked when it was confirmed. */
-static void count_recorded(struct guard_ctx *ctx, const struct plan_stream *stream,
+static void count_recorded(struct guard_ctx *, const struct plan_stream *stream,
                            struct tally *tally)
 {
-    (void)ctx;
     struct json_list rows = json_list(json_span_text(stream->record), "consumers");
     while (stream->state != LIFE_REMIRRORING && json_list_object(&rows)) {
         tally->created++;

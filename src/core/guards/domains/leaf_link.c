@@ -106,8 +106,7 @@ static size_t count_literal_bytes(const char *subject)
 static void add_pattern(struct leaf_test *test, bool is_held, const char *const *parts)
 {
     struct ready_facts *facts = test->facts;
-    struct strbuf joined;
-    strbuf_init(&joined, facts->alloc);
+    TEXT_BUF_IN(joined, facts->alloc);
     strbuf_put_parts(&joined, parts);
     const char *text = joined.has_failed ? NULL : ready_text(facts, joined.text);
     struct leaf_pattern *row = text != NULL ? table_add(facts->alloc, (void **)&test->patterns,
@@ -117,7 +116,6 @@ static void add_pattern(struct leaf_test *test, bool is_held, const char *const 
         *row = (struct leaf_pattern){text, count_literal_bytes(text), is_held};
     }
     facts->has_failed = facts->has_failed || row == NULL;
-    strbuf_destroy(&joined);
 }
 
 static int compare_prefix(const struct leaf_pattern *pattern, const char *text, size_t length)
@@ -352,8 +350,7 @@ static void put_digests(const struct ready_facts *facts, struct strbuf *out)
 void leaf_result_print(const struct ready_facts *facts, int64_t at_ns, struct strbuf *out)
 {
     const struct ready_crossing *open = find_crossing(facts, LEAF_OPEN);
-    struct strbuf digests;
-    strbuf_init(&digests, facts->alloc);
+    TEXT_BUF_IN(digests, facts->alloc);
     struct json_out json = json_out_object(out);
     json_time(&json, "checked_at", at_ns);
     json_bool(&json, "closed", open == NULL);
@@ -365,7 +362,6 @@ void leaf_result_print(const struct ready_facts *facts, int64_t at_ns, struct st
     }
     json_close(&json, '}');
     out->has_failed = out->has_failed || digests.has_failed;
-    strbuf_destroy(&digests);
 }
 
 bool leaf_result_read(struct json_span value, struct leaf_result *out)

@@ -45,8 +45,7 @@ static void put_difference(struct ready_ctx *ctx, const char *name, const struct
     char here[PLACE_BYTES], there[PLACE_BYTES];
     bool is_note = (setting->rule->traits & SETTING_IS_NOTE) != 0;
     uint32_t before = ctx->check->item_count;
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     setting_put_difference(setting, standby.value, print_place(here, &standby), primary.value,
                            print_place(there, &primary), &text);
     if (is_note) {
@@ -60,7 +59,6 @@ static void put_difference(struct ready_ctx *ctx, const char *name, const struct
         ctx->check->items[before].is_note = is_note;
     }
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 /* ---- servers and accounts ---- */
@@ -228,8 +226,7 @@ static void put_fault(struct ready_ctx *ctx, const struct mirrored *pair,
                       const struct mirror_fault *fault)
 {
     char name[READY_NAME_BYTES];
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     mirror_put_fault(fault, pair->wanted, pair->own, &text);
     ctx->cause = (struct ready_cause){
         .consequence = "If {primary} fails, {mirrors} may lack messages that the origin has kept.",
@@ -244,7 +241,6 @@ static void put_fault(struct ready_ctx *ctx, const struct mirrored *pair,
          fault->is_corrected ? "; a failover corrects that for new messages only"
                              : "; a failover cannot change that in the mirror");
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 /* A standby with fewer servers cannot do better. */

@@ -16,8 +16,7 @@ void ready_add_values(struct ready_facts *facts, const struct ready_values *wher
                       struct json_span reply)
 {
     struct ready_settings *table = &facts->settings;
-    struct strbuf json;
-    strbuf_init(&json, facts->alloc);
+    TEXT_BUF_IN(json, facts->alloc);
     setting_put_values(where->source, reply, table->system_account, &json);
     const struct ready_values copy = {where->source,
                                       ready_text(facts, where->account),
@@ -34,7 +33,6 @@ void ready_add_values(struct ready_facts *facts, const struct ready_values *wher
     if (row != NULL) {
         *row = copy;
     }
-    strbuf_destroy(&json);
 }
 
 void ready_add_responder(struct ready_facts *facts, const struct ready_responder *responder)

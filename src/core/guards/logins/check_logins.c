@@ -130,8 +130,7 @@ static void judge_app(struct ready_ctx *ctx, const struct ready_login *login, co
 static bool judge_permissions(struct ready_ctx *ctx, const struct ready_login *login,
                               const char *name, struct faults *faults)
 {
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     enum ready_result result = ready_find_denied(ctx, login, &text);
     bool is_hidden = login->is_user_info_denied && login->kind != READY_LOGIN_VIEW &&
                      (login->kind != READY_LOGIN_APP || login->account != NULL);
@@ -147,7 +146,6 @@ static bool judge_permissions(struct ready_ctx *ctx, const struct ready_login *l
         put_works(ctx, login, name, result, "");
     }
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
     return result != READY_GO;
 }
 

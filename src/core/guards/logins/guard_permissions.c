@@ -56,13 +56,11 @@ static void take_need(void *context, const struct step_need *need)
     if (need->login->publish == NULL) {
         findings->unreported = need->login;
     } else if (need->is_required == findings->wants_required && is_new(findings, need)) {
-        struct strbuf text;
-        strbuf_init(&text, findings->ctx->report->alloc);
+        TEXT_BUF_IN(text, findings->ctx->report->alloc);
         plan_describe_denied(need, &text);
         FIND_REASON(findings->ctx, "denied", need->step != NULL ? need->step->account : NULL,
                     need->subject, need->is_required ? GUARD_STOP : GUARD_WARN, 0, text.text);
         guard_set_scope(findings->ctx, scope_of(findings->ctx->plan, need));
-        strbuf_destroy(&text);
     }
 }
 

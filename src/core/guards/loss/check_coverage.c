@@ -44,7 +44,6 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
     const char *key = ready_account_key(ctx, fate->account);
     const struct ready_stream *scanned =
         ready_find_stream_in(ctx->facts, ctx->primary, key, fate->stream);
-    struct strbuf text;
     enum ready_result worst = READY_GO;
     all->streams++;
     ready_name_item(ctx, name, key, fate->stream);
@@ -61,7 +60,7 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
              ", whose servers have not all listed their streams");
         return;
     }
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     for (enum fate_reason reason = 0; reason < FATE_REASONS; reason++) {
         char explanation[FATE_TEXT_BYTES];
         if (fate_has(fate, reason) && !fate_is_about_content(reason)) {
@@ -83,7 +82,6 @@ static void judge_fate(struct ready_ctx *ctx, const struct stream_fate *fate, st
          : fate->mirror != NULL ? fate->mirror
                                 : fate->sourcer);
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 static void judge_primary(struct ready_ctx *ctx, struct coverage *all)

@@ -165,8 +165,7 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
                           const char *name)
 {
     struct ready_number count;
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     enum ready_result result = explain(ctx, fate, contact, &text);
     bool keeps_finished = explain_finished(ctx, mirror, &text) != READY_GO;
     bool is_stalled = contact->state == MIRROR_BEHIND || contact->state == MIRROR_STALLED ||
@@ -198,7 +197,6 @@ static void judge_content(struct ready_ctx *ctx, const struct stream_fate *fate,
     }
     ITEM(ctx, contact_result > result ? contact_result : result, name, text.text);
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 static void judge_complete(struct ready_ctx *ctx, const struct ready_stream *mirror)

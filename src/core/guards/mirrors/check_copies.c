@@ -129,8 +129,7 @@ static void compare(struct ready_ctx *ctx, const struct samples *origin,
                     const struct samples *mirror, const char *name)
 {
     const char *sound = "has its origin's limits, and by counts no removed message";
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     bool keeps_more = copy_compare_settings(origin->config, mirror->config, NULL, &text);
     uint64_t excess = copy_count_excess(origin->config, &origin->first->state, &mirror->last->state,
                                         mirror->last->is_second);
@@ -140,14 +139,12 @@ static void compare(struct ready_ctx *ctx, const struct samples *origin,
         ITEM(ctx, READY_GO, name,
              "has its origin's limits; it keeps the chunks of replaced or deleted objects until a "
              "repair or a failover purges them");
-        strbuf_destroy(&text);
         return;
     }
     if (text.length == 0 && keeps_only_void_records(ctx, origin->first->stream)) {
         ITEM(ctx, READY_GO, name,
              "has its origin's limits; it keeps the records of clean sessions and cleared "
              "messages, which the servers ignore, until a repair");
-        strbuf_destroy(&text);
         return;
     }
     if (text.length > 0) {
@@ -166,7 +163,6 @@ static void compare(struct ready_ctx *ctx, const struct samples *origin,
     ITEM(ctx, text.length > 0 ? READY_WARN : READY_GO, name, text.length > 0 ? text.text : sound);
     ready_add_remedy_once(ctx, text.length > 0 ? REPAIR : NULL);
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 static bool may_be_of_predecessor(const struct samples *origin, const struct samples *mirror)

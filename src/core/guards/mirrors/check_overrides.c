@@ -31,7 +31,7 @@ static void check_overrides(struct ready_ctx *ctx)
             continue;
         }
         const struct stream_info info = stream_info_of(json_span_text(stream->override_info));
-        struct overrides_review review;
+        AUTO(overrides_review_end) struct overrides_review review = {0};
         if (overrides_review(&info, ctx->report->alloc, &review) && stream->is_leader) {
             obsolete += review.obsolete.length > 0 ? 1 : 0;
             report_list(ctx, stream, READY_WARN,
@@ -45,7 +45,6 @@ static void check_overrides(struct ready_ctx *ctx)
         } else {
             ctx->check->is_unchecked = true;
         }
-        overrides_review_end(&review);
     }
     ready_note_age(ctx, ctx->facts_age_ns);
     EVIDENCE(ctx, ready_print(&number, obsolete), obsolete == 1 ? " stream has" : " streams have",

@@ -16,11 +16,9 @@
 static uint32_t count_consumers(const struct ready_ctx *ctx, const struct ready_stream *origin,
                                 const struct ready_stream *mirror)
 {
-    struct consumer_set set;
+    AUTO(consumer_set_end) struct consumer_set set = {0};
     ready_fit_consumers(ctx, origin, mirror, false, &set);
-    uint32_t count = set.count;
-    consumer_set_end(&set);
-    return count;
+    return set.count;
 }
 
 struct name_counts {
@@ -36,7 +34,7 @@ static void judge_consumers(struct ready_ctx *ctx, const struct ready_stream *or
 {
     char stream[READY_NAME_BYTES];
     char name[READY_NAME_BYTES];
-    struct consumer_set set;
+    AUTO(consumer_set_end) struct consumer_set set = {0};
     ready_fit_consumers(ctx, origin, mirror, true, &set);
     for (uint32_t i = 0; i < set.count; i++) {
         const struct consumer_fit *row = &set.rows[i];
@@ -52,7 +50,6 @@ static void judge_consumers(struct ready_ctx *ctx, const struct ready_stream *or
              "the consumer cannot keep its deliver policy ", policy, ": ", row->policy_reason,
              "; an application's CreateOrUpdateConsumer would be refused");
     }
-    consumer_set_end(&set);
 }
 
 /* ---- streams ---- */

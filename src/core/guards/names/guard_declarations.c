@@ -37,8 +37,7 @@ struct difference {
 static void note_difference(struct guard_ctx *ctx, const struct difference *difference,
                             const char *account, const char *stream, const char *const *cause)
 {
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     strbuf_put_parts(&text, cause);
     FIND_REASON(ctx, difference->kind, account, stream, GUARD_GO, 0, stream, " ", text.text,
                 ": an application's Create", call_of(stream),
@@ -47,7 +46,6 @@ static void note_difference(struct guard_ctx *ctx, const struct difference *diff
     guard_set_note(ctx);
     guard_day(ctx)->remedy = difference->remedy;
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 #define NOTE_DIFFERENCE(ctx, difference, stream, ...)                                              \
     note_difference((ctx), (difference), (stream)->account, (stream)->origin,                      \

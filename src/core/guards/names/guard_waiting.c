@@ -71,8 +71,7 @@ static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
     const char *name = copied->planned->origin;
     bool is_bucket = stream_is_bucket(name);
     char time[DURATION_TEXT_BYTES];
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     (void)duration_print_exact(time,
                                estimate_round(wide_minus(times->complete.ns, times->writes.ns)));
     STRBUF_PUT(&text, name, ": for ", times->complete.is_partial ? "at least " : "about ", time,
@@ -95,13 +94,11 @@ static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
     }
     guard_day(ctx)->check = may_be_open && times->is_copy_long ? guard_day(ctx)->check : NULL;
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 static void note_bridge(struct guard_ctx *ctx, const struct copied *all, uint32_t count)
 {
     char stuck[DURATION_TEXT_BYTES];
-    struct strbuf text;
     int64_t consumers = 0;
     for (uint32_t i = 0; i < count; i++) {
         consumers += all[i].times->bridged_count;
@@ -109,7 +106,7 @@ static void note_bridge(struct guard_ctx *ctx, const struct copied *all, uint32_
     if (consumers == 0) {
         return;
     }
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     phase_put_count(consumers, "consumer", &text);
     (void)duration_print_exact(stuck, BRIDGE_STUCK_NS);
     FIND_REASON(ctx, "bridge", NULL, NULL, GUARD_GO, 0, "messages may be delivered again to ",
@@ -121,7 +118,6 @@ static void note_bridge(struct guard_ctx *ctx, const struct copied *all, uint32_
     SET_REMEDY(ctx, "Let consumers tolerate a message that is delivered twice.");
     guard_day(ctx)->check = NULL;
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 static void check_waiting(struct guard_ctx *ctx)

@@ -211,8 +211,7 @@ static struct ready_limits correct_limits(struct ready_ctx *ctx, const struct re
                                           const struct ready_stream *mirror)
 {
     struct ready_limits limits = mirror->limits;
-    struct strbuf room;
-    strbuf_init(&room, ctx->report->alloc);
+    TEXT_BUF_IN(room, ctx->report->alloc);
     struct json_span config = mirror_correct(ready_stream_config(ctx->facts, origin),
                                              ready_stream_config(ctx->facts, mirror), &room);
     if (room.length > 0 && !strategy_is_across_domains(ctx->strategy)) {
@@ -225,7 +224,6 @@ static struct ready_limits correct_limits(struct ready_ctx *ctx, const struct re
                                        .discards_new = json_is_text(config, "discard", "new")};
     }
     ctx->report->has_failed = ctx->report->has_failed || room.has_failed;
-    strbuf_destroy(&room);
     return limits;
 }
 
@@ -249,9 +247,8 @@ struct retention_notes {
 static void judge_limits(struct ready_ctx *ctx, const char *name, const struct ready_stream *origin,
                          const struct ready_stream *mirror, struct retention_notes *notes)
 {
-    struct strbuf other;
     bool has_other_limits = false, has_other_replicas = false, outgrows = false;
-    strbuf_init(&other, ctx->report->alloc);
+    TEXT_BUF_IN(other, ctx->report->alloc);
     if (!is_recreated(ctx, origin, mirror) && is_promoted(ctx, mirror) &&
         !text_equal(origin->region, mirror->region)) {
         bool has_name = text_equal(origin->name, mirror->name);
@@ -294,7 +291,6 @@ static void judge_limits(struct ready_ctx *ctx, const char *name, const struct r
         STRBUF_PUT(&notes->example, name, " with ", other.text);
     }
     ctx->report->has_failed = ctx->report->has_failed || other.has_failed;
-    strbuf_destroy(&other);
 }
 
 /* A mirror that can only block is named without a warning: the failover is better for having it. */

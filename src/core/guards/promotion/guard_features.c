@@ -107,11 +107,10 @@ static void note_single_bucket(struct guard_ctx *ctx, const struct plan_stream *
 static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream,
                          const struct oldest_survivor *oldest)
 {
-    struct consumer_set set;
-    struct strbuf users, recorded;
+    AUTO(consumer_set_end) struct consumer_set set = {0};
     plan_fit_consumers(ctx->model, stream, ctx->report->alloc, &set);
-    strbuf_init(&users, ctx->report->alloc);
-    strbuf_init(&recorded, ctx->report->alloc);
+    TEXT_BUF_IN(users, ctx->report->alloc);
+    TEXT_BUF_IN(recorded, ctx->report->alloc);
     /* The record of its move has the config of an origin that was never sampled. It may lack the
      * feature already, but keeps its API level. */
     struct json_span span = json_get(json_span_text(stream->record), "config");
@@ -141,9 +140,6 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
         ctx->report->has_failed = ctx->report->has_failed || users.has_failed;
     }
     ctx->report->has_failed = ctx->report->has_failed || set.has_failed || recorded.has_failed;
-    strbuf_destroy(&recorded);
-    strbuf_destroy(&users);
-    consumer_set_end(&set);
 }
 
 static void check_features(struct guard_ctx *ctx)

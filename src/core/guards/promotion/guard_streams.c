@@ -369,11 +369,10 @@ const struct guard guard_writers = {
 static void remedy_retention(struct guard_ctx *ctx)
 {
     const struct guard_report *report = ctx->report;
-    struct strbuf id;
     if (report->has_failed) {
         return;
     }
-    strbuf_init(&id, report->alloc);
+    TEXT_BUF_IN(id, report->alloc);
     strbuf_put_shell(&id, report->rows[report->count - 1].id);
     if (!id.has_failed && id.length < GUARD_REMEDY_BYTES / 2) {
         SET_REMEDY(ctx, "Accept the redelivery with --waive ", id.text,
@@ -381,7 +380,6 @@ static void remedy_retention(struct guard_ctx *ctx)
         guard_set_console_remedy(ctx, "Choose other streams: :{verb} NAME,NAME. With kept names "
                                       "(^N), far fewer messages come again.");
     }
-    strbuf_destroy(&id);
 }
 
 static bool is_any_relocated(const struct plan *plan)

@@ -28,8 +28,7 @@ static enum ready_result result_of(enum severity severity)
 static void put_stream(struct ready_ctx *ctx, const struct stream_quorum_view *stream)
 {
     char name[READY_NAME_BYTES];
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     for (size_t i = 0; i < view_regions(ctx->model) && i < STRETCH_REGIONS; i++) {
         if (stream->survives[i] == TRI_NO) {
             STRBUF_PUT(&text, text.length == 0 ? "would lose its quorum without " : ", or without ",
@@ -46,7 +45,6 @@ static void put_stream(struct ready_ctx *ctx, const struct stream_quorum_view *s
          : stream->severity == SEV_UNKNOWN ? "the state of its replicas is unknown"
                                            : text.text);
     ctx->report->has_failed = ctx->report->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 static void check_stream_quorums(struct ready_ctx *ctx)

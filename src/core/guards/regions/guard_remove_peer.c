@@ -21,8 +21,7 @@ static void take_denied(void *context, const struct step_need *need)
 static bool report_denied(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
-    struct strbuf text;
-    strbuf_init(&text, ctx->report->alloc);
+    TEXT_BUF_IN(text, ctx->report->alloc);
     const struct need_search search = {.logins = ctx->facts->logins.permissions,
                                        .login_count = ctx->facts->logins.permission_count,
                                        .includes_optional = true,
@@ -42,7 +41,6 @@ static bool report_denied(struct guard_ctx *ctx)
             .remedy = "allow the user to publish to that subject; `farshore setup users` prints "
                       "all that are needed"};
     }
-    strbuf_destroy(&text);
     return is_denied;
 }
 

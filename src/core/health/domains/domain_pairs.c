@@ -377,10 +377,9 @@ bool pairs_find_deleted_successor(const struct model *model, const struct stream
 
 /* ---- origins that a move has left behind ---- */
 
-static void take_time(void *latest_ns, const char *stream, struct json_span note)
+static void take_time(void *latest_ns, const char *, struct json_span note)
 {
     struct promoted record;
-    (void)stream;
     if (promoted_read_note(note, 0, &record)) {
         *(int64_t *)latest_ns = wide_later(*(int64_t *)latest_ns, record.at_ns);
     }

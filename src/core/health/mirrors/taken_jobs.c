@@ -281,8 +281,7 @@ static void note_floors(struct model *model, struct stream_row *queue,
     struct json_span floors = json_span_text(queue->taken.floors);
     bool is_known = queue->taken.is_suspect || is_raised(model, queue);
     bool is_listed = is_known ? floors.length > 0 : find_baseline(queue) != NULL;
-    struct strbuf text;
-    strbuf_init(&text, model->alloc);
+    TEXT_BUF_IN(text, model->alloc);
     struct floors_ctx ctx = {model, queue, replaced, json_out(&text),
                              is_known ? queue->taken.after_seq : UINT64_MAX};
     if (is_listed) {
@@ -302,7 +301,6 @@ static void note_floors(struct model *model, struct stream_row *queue,
         }
         store_floors(model, queue, text.has_failed ? NULL : text.text);
     }
-    strbuf_destroy(&text);
 }
 
 /* ---- the baseline ---- */
@@ -317,14 +315,12 @@ static void renew_baseline(struct model *model, struct stream_row *queue)
         baseline.known_ns = wide_later(
             baseline.known_ns, wide_clamp(seen_ns, created_ns, wide_add(created_ns, BLUR_NS)));
     }
-    struct strbuf text;
-    strbuf_init(&text, model->alloc);
+    TEXT_BUF_IN(text, model->alloc);
     struct floors_ctx ctx = {model, queue, NULL, json_out(&text), UINT64_MAX};
     open_floors(&ctx, model->at_ns, baseline);
     list_floors(&ctx, false);
     close_floors(&ctx);
     store_floors(model, queue, text.has_failed ? NULL : text.text);
-    strbuf_destroy(&text);
 }
 
 /* This process may have begun its own list after a release, so the older one counts. */

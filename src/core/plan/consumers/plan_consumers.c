@@ -220,12 +220,10 @@ void plan_fit_consumers(const struct model *model, const struct plan_stream *str
 
 bool plan_keeps_finished_jobs(const struct model *model, const struct plan_stream *stream)
 {
-    struct consumer_set set;
+    AUTO(consumer_set_end) struct consumer_set set = {0};
     const struct consumer_pair pair = pair_of(stream);
     consumer_set_begin(&set, model, &pair, model->alloc);
-    bool keeps_jobs = consumer_keeps_jobs(&set.target);
-    consumer_set_end(&set);
-    return keeps_jobs;
+    return consumer_keeps_jobs(&set.target);
 }
 
 /* The time of an outage is known to about a second, so the age is rounded up. */
@@ -258,7 +256,7 @@ static void add_admission(struct plan_ctx *ctx, const struct plan_stream *stream
 
 void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
-    struct consumer_set set;
+    AUTO(consumer_set_end) struct consumer_set set = {0};
     add_admission(ctx, stream);
     plan_fit_consumers(ctx->model, stream, ctx->plan->alloc, &set);
     note_positions_age(ctx, stream, &set);
@@ -268,7 +266,6 @@ void plan_add_consumers_of(struct plan_ctx *ctx, const struct plan_stream *strea
         }
     }
     ctx->plan->has_failed = ctx->plan->has_failed || set.has_failed;
-    consumer_set_end(&set);
 }
 
 /* What step_adopt.c needs besides the config and the ack floor. */
@@ -390,7 +387,7 @@ static void take_limits(const struct plan_ctx *ctx, struct plan_stream *stream)
 void plan_put_consumers(struct plan_ctx *ctx, struct plan_stream *stream, struct json_out *out)
 {
     struct plan *plan = ctx->plan;
-    struct consumer_set set;
+    AUTO(consumer_set_end) struct consumer_set set = {0};
     uint64_t replicated = plan_replicated_seq(ctx, stream);
     uint32_t origin = plan_origin_row(ctx->model, stream);
     take_limits(ctx, stream);
@@ -419,7 +416,6 @@ void plan_put_consumers(struct plan_ctx *ctx, struct plan_stream *stream, struct
     }
     json_close(out, ']');
     plan->has_failed = plan->has_failed || set.has_failed;
-    consumer_set_end(&set);
 }
 
 /* ---- clients whose pull requests are lost (core/plan/pull_log.h) ---- */

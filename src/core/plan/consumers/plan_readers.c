@@ -275,7 +275,7 @@ const char *plan_mark_readers(struct plan_ctx *ctx, const struct plan_stream *st
 void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     struct plan *plan = ctx->plan;
-    struct consumer_set set;
+    AUTO(consumer_set_end) struct consumer_set set = {0};
     fit_followers(ctx, stream, &set);
     for (uint32_t i = 0; i < set.count; i++) {
         const struct consumer_fit *row = &set.rows[i];
@@ -288,7 +288,6 @@ void plan_add_followers(struct plan_ctx *ctx, const struct plan_stream *stream)
         step_add_text(plan, step, "origin", stream->origin);
         step->expect_region = stream->origin_region; /* where its position is read */
     }
-    consumer_set_end(&set);
 }
 
 const char *plan_list_followers(struct plan_ctx *ctx, const struct plan_stream *stream,

@@ -136,17 +136,14 @@ static const char *print_request(struct plan *plan, const struct plan_step *step
                                           .token = "{run}",
                                           .user = "{user}"};
     struct kube_step decoded;
-    struct strbuf path, body;
-    strbuf_init(&path, plan->alloc);
-    strbuf_init(&body, plan->alloc);
+    TEXT_BUF_IN(path, plan->alloc);
+    TEXT_BUF_IN(body, plan->alloc);
     const char *method = kube_step_read(step, &decoded)
                              ? kube_step_put_request(&decoded, &input, &path, &body)
                              : NULL;
     const char *request =
         method != NULL ? JOIN(plan, method, " ", path.text, " ", body.text) : NULL;
     plan->has_failed = plan->has_failed || path.has_failed || body.has_failed;
-    strbuf_destroy(&path);
-    strbuf_destroy(&body);
     return request;
 }
 

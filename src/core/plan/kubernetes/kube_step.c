@@ -159,11 +159,9 @@ static void put_pause(const struct kube_step *step, const char *spec, struct jso
         json_raw(out, "spec", spec);
         return;
     }
-    struct strbuf unused;
-    strbuf_init(&unused, out->buf->alloc);
+    TEXT_BUF_IN(unused, out->buf->alloc);
     (void)kube_put_pause(step, json_span(NULL, 0), json_out_key(out, "spec"), &unused);
     out->buf->has_failed = out->buf->has_failed || unused.has_failed;
-    strbuf_destroy(&unused);
 }
 
 static void put_resume(const struct kube_step *step, const char *policy, struct json_out *out)

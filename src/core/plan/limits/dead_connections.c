@@ -79,14 +79,11 @@ bool dead_connections_find(const struct model *model, enum plan_verb verb,
 bool dead_connections_are_confirmed(const struct dead_connections *dead, const struct plan *draft,
                                     const char *typed)
 {
-    struct strbuf start;
     if (typed == NULL || draft->lack != NULL || !text_equal(draft->from, dead->dead)) {
         return false;
     }
-    strbuf_init(&start, dead->events.alloc);
+    TEXT_BUF_IN(start, dead->events.alloc);
     plan_phrase_start(draft, (struct plan_phrase_omits){true, true}, &start);
-    bool is_confirmed = !start.has_failed && strncmp(typed, start.text, start.length) == 0 &&
-                        (typed[start.length] == '\0' || typed[start.length] == ' ');
-    strbuf_destroy(&start);
-    return is_confirmed;
+    return !start.has_failed && strncmp(typed, start.text, start.length) == 0 &&
+           (typed[start.length] == '\0' || typed[start.length] == ' ');
 }

@@ -33,23 +33,14 @@ static enum fs_status as_mirror(const struct mirror_spec *spec, struct strbuf *o
                                         {AUTO_MARK_KEY, "\"true\""},
                                         {OVERRIDES_KEY, NULL},
                                         {QUIET_MIRROR_KEY, NULL}};
-    struct strbuf wanted, config;
-    strbuf_init(&wanted, out->alloc);
-    strbuf_init(&config, out->alloc);
+    TEXT_BUF_IN(wanted, out->alloc);
+    TEXT_BUF_IN(config, out->alloc);
     JSON_PUT(&wanted, JSON_NESTED("mirror", JSON_TEXT("name", spec->origin),
                                   JSON_IF(spec->api != NULL,
                                           JSON_NESTED("external", JSON_TEXT("api", spec->api)))));
-    enum fs_status status = wanted.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_metadata(spec->config, strlen(spec->config), notes,
-                                                ARRAY_COUNT(notes), &config, err);
-    if (status == ST_OK) {
-        status =
-            plan_renew_mirror(config.text, config.length, wanted.text, wanted.length, out, err);
-    }
-    strbuf_destroy(&config);
-    strbuf_destroy(&wanted);
-    return status;
+    TRY(strbuf_check(&wanted, err));
+    TRY(edit_metadata(spec->config, strlen(spec->config), notes, ARRAY_COUNT(notes), &config, err));
+    return plan_renew_mirror(config.text, config.length, wanted.text, wanted.length, out, err);
 }
 
 /*
@@ -65,14 +56,9 @@ static enum fs_status as_queue_mirror(const struct mirror_spec *spec, struct str
                                  {"discard_new_per_subject", NULL},
                                  {"max_msgs", "-1"},
                                  {"max_msgs_per_subject", "-1"}};
-    struct strbuf mirror;
-    strbuf_init(&mirror, out->alloc);
-    enum fs_status status = as_mirror(spec, &mirror, err);
-    if (status == ST_OK) {
-        status = edit_object(mirror.text, mirror.length, edits, ARRAY_COUNT(edits), out, err);
-    }
-    strbuf_destroy(&mirror);
-    return status;
+    TEXT_BUF_IN(mirror, out->alloc);
+    TRY(as_mirror(spec, &mirror, err));
+    return edit_object(mirror.text, mirror.length, edits, ARRAY_COUNT(edits), out, err);
 }
 
 /* Give the mirror its name, placement and replicas, and what a bucket's mirror needs. */
@@ -80,13 +66,12 @@ static enum fs_status place(const struct mirror_spec *spec, const struct strbuf 
                             struct strbuf *out, struct err *err)
 {
     char replicas[NUMBER_TEXT_BYTES];
-    struct strbuf plain_name, name, placement;
     uint64_t count = stream_config_of_text(spec->config).num_replicas;
     count = count < spec->servers ? count : spec->servers;
     number_print_u64(replicas, count > 0 ? count : 1);
-    strbuf_init(&plain_name, out->alloc);
-    strbuf_init(&name, out->alloc);
-    strbuf_init(&placement, out->alloc);
+    TEXT_BUF_IN(plain_name, out->alloc);
+    TEXT_BUF_IN(name, out->alloc);
+    TEXT_BUF_IN(placement, out->alloc);
     STRBUF_PUT(&plain_name, spec->origin, spec->api != NULL ? "" : MIRROR_SUFFIX);
     strbuf_put_json(&name, plain_name.text);
     struct json_out json = json_out_object(&placement);
@@ -104,31 +89,22 @@ static enum fs_status place(const struct mirror_spec *spec, const struct strbuf 
         /* for object stores only: the mirror keeps the chunks of replaced objects */
         {"max_bytes", "-1"}};
     size_t unused = !stream_is_bucket(spec->origin) ? 3 : stream_is_kv(spec->origin) ? 1 : 0;
-    enum fs_status status = plain_name.has_failed || name.has_failed || placement.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : edit_object(mirror->text, mirror->length, edits,
-                                              ARRAY_COUNT(edits) - unused, out, err);
-    strbuf_destroy(&placement);
-    strbuf_destroy(&name);
-    strbuf_destroy(&plain_name);
-    return status;
+    return plain_name.has_failed || name.has_failed || placement.has_failed
+               ? err_no_memory(err)
+               : edit_object(mirror->text, mirror->length, edits, ARRAY_COUNT(edits) - unused, out,
+                             err);
 }
 
 enum fs_status mirror_put_config(const struct mirror_spec *spec, struct strbuf *out,
                                  struct err *err)
 {
     const struct stream_config origin = stream_config_of_text(spec->config);
-    struct strbuf mirror;
-    strbuf_init(&mirror, out->alloc);
-    enum fs_status status =
-        (origin.removes_acked ? as_queue_mirror : as_mirror)(spec, &mirror, err);
-    if (status == ST_OK && spec->may_be_quiet && spec->api == NULL && quiet_mirror_suits(&origin)) {
-        struct strbuf plain = mirror;
+    TEXT_BUF_IN(mirror, out->alloc);
+    TRY((origin.removes_acked ? as_queue_mirror : as_mirror)(spec, &mirror, err));
+    if (spec->may_be_quiet && spec->api == NULL && quiet_mirror_suits(&origin)) {
+        AUTO(strbuf_destroy) struct strbuf plain = mirror;
         strbuf_init(&mirror, out->alloc);
-        status = quiet_mirror_put(json_span_buf(&plain), &mirror, err);
-        strbuf_destroy(&plain);
+        TRY(quiet_mirror_put(json_span_buf(&plain), &mirror, err));
     }
-    status = status == ST_OK ? place(spec, &mirror, out, err) : status;
-    strbuf_destroy(&mirror);
-    return status;
+    return place(spec, &mirror, out, err);
 }

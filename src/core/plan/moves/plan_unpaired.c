@@ -575,8 +575,7 @@ void plan_describe_left_behind(const struct plan *plan, const struct model *mode
     }
     const char *left = plan_next_standby(plan);
     uint32_t region = model_find_region(model, left), count = 0, listed = 0;
-    struct strbuf names;
-    strbuf_init(&names, out->alloc);
+    TEXT_BUF_IN(names, out->alloc);
     for (uint32_t i = 0; i < model->stream_count; i++) {
         const struct stream_row *row = &model->streams[i];
         if (row->region == region && is_left_behind(plan, model, row) &&
@@ -596,5 +595,4 @@ void plan_describe_left_behind(const struct plan *plan, const struct model *mode
         strbuf_put_shell(out, names.text);
         strbuf_put(out, listed < count ? "`, and `farshore status` for the others." : "`.");
     }
-    strbuf_destroy(&names);
 }

@@ -12,7 +12,6 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
 

@@ -144,7 +144,7 @@ enum fs_status rehearsal_begin(struct rehearsal *out, const struct model *model,
             add_stream(out, model, real, token);
         }
     }
-    return out->streams == NULL || plan->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+    return out->streams == NULL || plan->has_failed ? err_no_memory(err)
                                                     : check_refs(plan, refs, ref_count, err);
 }
 
