@@ -69,22 +69,19 @@ static void set_timer(struct resolver *resolver)
     }
 }
 
-static void on_socket(struct ev_loop *loop, ev_io *io, int events)
+static void on_socket(struct ev_loop *, ev_io *io, int events)
 {
     const struct watch *watch = io->data;
     struct resolver *resolver = watch->resolver; /* the watch may be gone afterwards */
     int fd = io->fd;
-    (void)loop;
     ares_process_fd(resolver->channel, (events & EV_READ) != 0 ? fd : ARES_SOCKET_BAD,
                     (events & EV_WRITE) != 0 ? fd : ARES_SOCKET_BAD);
     set_timer(resolver);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
     struct resolver *resolver = timer->data;
-    (void)loop;
-    (void)events;
     ares_process_fd(resolver->channel, ARES_SOCKET_BAD, ARES_SOCKET_BAD);
     set_timer(resolver);
 }
@@ -135,9 +132,9 @@ static enum resolver_outcome outcome_of(int status)
                                          : RESOLVER_FAILED;
 }
 
-static void on_answer(void *context, int status, int timeouts, unsigned char *bytes, int length)
+static void on_answer(void *context, int status, int, unsigned char *bytes, int length)
 {
-    struct query *query = context;
+    AUTO_FREE struct query *query = context;
     struct resolver *resolver = query->resolver;
     bool has_bytes = bytes != NULL && length > 0;
     struct resolver_answer answer = {
@@ -146,14 +143,12 @@ static void on_answer(void *context, int status, int timeouts, unsigned char *by
         .length = has_bytes ? (size_t)length : 0,
         .rtt_ns = clock_mono_ns() - query->mono_begin_ns,
     };
-    (void)timeouts;
     if (status != ARES_EDESTRUCTION) {
         bool was_in_done = resolver->is_in_done;
         resolver->is_in_done = true;
         query->done(query->context, &answer);
         resolver->is_in_done = was_in_done;
     }
-    free(query);
 }
 
 void resolver_query(struct resolver *resolver, const char *name, uint16_t type, resolver_done *done,

@@ -76,26 +76,22 @@ static void run_socket_action(struct http_client *client, curl_socket_t fd, int 
 
 /* ---- libcurl on the loop ---- */
 
-static void on_socket(struct ev_loop *loop, ev_io *io, int events)
+static void on_socket(struct ev_loop *, ev_io *io, int events)
 {
     const struct watch *watch = io->data;
-    (void)loop;
     run_socket_action(watch->client, io->fd,
                       ((events & EV_READ) != 0 ? CURL_CSELECT_IN : 0) |
                           ((events & EV_WRITE) != 0 ? CURL_CSELECT_OUT : 0));
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     run_socket_action(timer->data, CURL_SOCKET_TIMEOUT, 0);
 }
 
-static int set_timer(CURLM *multi, long timeout_ms, void *context)
+static int set_timer(CURLM *, long timeout_ms, void *context)
 {
     struct http_client *client = context;
-    (void)multi;
     ev_timer_stop(client->loop, &client->timer);
     if (timeout_ms >= 0) {
         ev_now_update(client->loop);
@@ -116,11 +112,10 @@ static void drop_watch(struct http_client *client, struct watch *watch)
     free(watch);
 }
 
-static int set_socket(CURL *easy, curl_socket_t fd, int what, void *context, void *assigned)
+static int set_socket(CURL *, curl_socket_t fd, int what, void *context, void *assigned)
 {
     struct http_client *client = context;
     struct watch *watch = assigned;
-    (void)easy;
     if (what == CURL_POLL_REMOVE) {
         if (watch != NULL) {
             drop_watch(client, watch);
@@ -149,10 +144,9 @@ static int set_socket(CURL *easy, curl_socket_t fd, int what, void *context, voi
 
 /* ---- responses ---- */
 
-static size_t take_header(char *bytes, size_t size, size_t count, void *context)
+static size_t take_header(char *, size_t size, size_t count, void *context)
 {
     struct http_call *call = context;
-    (void)bytes;
     call->header_bytes += size * count;
     return call->header_bytes > HTTP_HEADERS_READ_BYTES ? 0 : size * count;
 }

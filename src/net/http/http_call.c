@@ -42,7 +42,7 @@ static enum fs_status perform_call(const struct http_call_request *request,
                                    struct http_call_answer *answer, struct err *err)
 {
     struct http_transfer transfer = {0};
-    struct http_exchange exchange = {
+    AUTO(http_exchange_free) struct http_exchange exchange = {
         .transfer = &transfer, .answer = answer, .is_stopping = request->is_stopping};
     enum fs_status status = http_exchange_begin(&exchange, request, err);
     CURLM *multi = status == ST_OK ? curl_multi_init() : NULL;
@@ -53,7 +53,6 @@ static enum fs_status perform_call(const struct http_call_request *request,
         status = err_set(err, ST_NO_MEMORY, "http: no memory");
     }
     http_transfer_free(&transfer);
-    http_exchange_free(&exchange);
     return status;
 }
 

@@ -16,13 +16,9 @@ bool http_exchange_is_stopped(const struct http_exchange *exchange)
     return exchange->is_stopping != NULL && atomic_load(exchange->is_stopping);
 }
 
-static int on_ready(void *context, char *to, char *from, int to_port, int from_port)
+static int on_ready(void *context, char *, char *, int, int)
 {
     struct http_exchange *exchange = context;
-    (void)to;
-    (void)from;
-    (void)to_port;
-    (void)from_port;
     if (http_exchange_is_stopped(exchange)) {
         return CURL_PREREQFUNC_ABORT;
     }
@@ -106,8 +102,7 @@ static bool add_header(struct http_exchange *exchange, const char *line)
 static enum fs_status put_headers(struct http_exchange *exchange,
                                   const struct http_call_request *request, struct err *err)
 {
-    struct strbuf line;
-    strbuf_init(&line, alloc_wiped());
+    SECRET_BUF(line);
     /* A name without a value suppresses libcurl's default header. */
     bool is_fine = add_header(exchange, "Expect:") && add_header(exchange, "Content-Type:");
     enum fs_status status = ST_OK;
@@ -123,8 +118,8 @@ static enum fs_status put_headers(struct http_exchange *exchange,
         strbuf_put_parts(&line, parts);
         is_fine = is_fine && !line.has_failed && add_header(exchange, line.text);
     }
-    strbuf_destroy(&line);
-    return status != ST_OK || is_fine ? status : err_set(err, ST_NO_MEMORY, "http: no memory");
+    TRY(status);
+    return is_fine ? ST_OK : err_set(err, ST_NO_MEMORY, "http: no memory");
 }
 
 void http_exchange_free(struct http_exchange *exchange)
@@ -194,10 +189,7 @@ enum fs_status http_exchange_begin(struct http_exchange *exchange,
     strbuf_init(&answer->body, request->has_secret_answer ? alloc_wiped() : alloc_heap());
     strbuf_init(&answer->headers, alloc_heap());
     exchange->most_bytes = request->most_bytes;
-    enum fs_status status = http_transfer_set(exchange->transfer, &target, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(http_transfer_set(exchange->transfer, &target, err));
     CURL *easy = exchange->transfer->easy;
     if (!http_proxy_set(&exchange->proxy, easy, request)) {
         return err_set(err, ST_UNSUPPORTED, "libcurl cannot use the proxy%s",
@@ -208,11 +200,11 @@ enum fs_status http_exchange_begin(struct http_exchange *exchange,
          curl_easy_setopt(easy, CURLOPT_ACCEPT_ENCODING, "gzip") != CURLE_OK)) {
         return err_set(err, ST_UNSUPPORTED, "this libcurl lacks a required option");
     }
-    status = put_headers(exchange, request, err);
-    if (status == ST_OK && !set_request(exchange, request)) {
-        status = err_set(err, ST_NO_MEMORY, "http: no memory");
+    TRY(put_headers(exchange, request, err));
+    if (!set_request(exchange, request)) {
+        return err_set(err, ST_NO_MEMORY, "http: no memory");
     }
-    return status;
+    return ST_OK;
 }
 
 void http_exchange_end(struct http_exchange *exchange, CURLcode code)

@@ -178,11 +178,9 @@ static void client_read(struct client *client)
     }
 }
 
-static void on_client(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_client(struct ev_loop *, ev_io *watcher, int)
 {
     struct client *client = watcher->data;
-    (void)loop;
-    (void)events;
     if (client->stage == CLIENT_WRITING) {
         client_write(client);
     } else {
@@ -190,10 +188,8 @@ static void on_client(struct ev_loop *loop, ev_io *watcher, int events)
     }
 }
 
-static void on_deadline(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_deadline(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     client_close(timer->data);
 }
 
@@ -229,11 +225,10 @@ static struct client *free_or_oldest_client(struct http_server *server)
     return oldest;
 }
 
-static void on_accept(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_accept(struct ev_loop *loop, ev_io *watcher, int)
 {
     struct http_server *server = watcher->data;
     struct client *client = free_or_oldest_client(server);
-    (void)events;
     if (client->stage != CLIENT_FREE && !server->options.evicts_oldest) {
         ev_io_stop(loop, watcher); /* client_close() starts it again */
         return;
@@ -252,10 +247,9 @@ static void on_accept(struct ev_loop *loop, ev_io *watcher, int events)
     }
 }
 
-static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_retry(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct http_server *server = timer->data;
-    (void)events;
     ev_timer_stop(loop, timer);
     ev_io_start(loop, &server->accept);
 }
@@ -302,7 +296,7 @@ enum fs_status http_server_open(const struct http_server_options *options, struc
 {
     struct http_server *server = calloc(1, sizeof(*server));
     if (server == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     server->options = *options;
     int fd = listen_on(&server->options.address);

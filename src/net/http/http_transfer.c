@@ -26,10 +26,8 @@
 #include "farshore/base/system.h"
 #include "http_outcome.h"
 
-static curl_socket_t open_socket(void *context, curlsocktype purpose, struct curl_sockaddr *address)
+static curl_socket_t open_socket(void *, curlsocktype, struct curl_sockaddr *address)
 {
-    (void)context;
-    (void)purpose;
     return system_socket(address->family, address->socktype, address->protocol);
 }
 

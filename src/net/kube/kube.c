@@ -15,24 +15,19 @@ enum fs_status kube_open(struct kube_client **out, const char *kubeconfig, const
                          struct err *err)
 {
     struct err cause = {0};
-    struct kube_client *client = calloc(1, sizeof(*client));
+    AUTO(kube_close_at) struct kube_client *client = calloc(1, sizeof(*client));
     if (client == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     const struct kubeconfig *config = &client->config;
     strbuf_init(&client->ca, alloc_heap());
-    enum fs_status status = kubeconfig_load(&client->config, kubeconfig, context, err);
-    if (status == ST_OK &&
-        (kube_endpoint_init(&client->endpoint, config, &cause) != ST_OK ||
-         kube_credentials_read_ca(&client->ca, config, &cause) != ST_OK ||
-         kube_auth_open(&client->auth, config, client->ca.text, &cause) != ST_OK)) {
-        status = err_set(err, cause.status, "context \"%s\": %s", config->context, cause.text);
+    TRY(kubeconfig_load(&client->config, kubeconfig, context, err));
+    if (kube_endpoint_init(&client->endpoint, config, &cause) != ST_OK ||
+        kube_credentials_read_ca(&client->ca, config, &cause) != ST_OK ||
+        kube_auth_open(&client->auth, config, client->ca.text, &cause) != ST_OK) {
+        TRY(err_set(err, cause.status, "context \"%s\": %s", config->context, cause.text));
     }
-    if (status != ST_OK) {
-        kube_close(client);
-        return status;
-    }
-    *out = client;
+    *out = TAKE(client);
     return ST_OK;
 }
 
@@ -97,8 +92,8 @@ const char *kube_warning(const struct kube_client *client)
 enum kube_outcome kube_call(struct kube_client *client, const struct kube_request *request,
                             struct kube_response *response)
 {
-    struct kube_exchange exchange;
-    struct http_call_answer answer = {0};
+    AUTO(kube_exchange_end) struct kube_exchange exchange = {0};
+    AUTO(http_call_end) struct http_call_answer answer = {0};
     kube_exchange_begin(&exchange, client, request, response);
     for (bool is_done = false; !is_done;) {
         struct http_call_request call;
@@ -113,8 +108,6 @@ enum kube_outcome kube_call(struct kube_client *client, const struct kube_reques
             is_done = next == KUBE_NEXT_DONE || !kube_exchange_receive(&exchange, &answer);
         }
     }
-    http_call_end(&answer);
-    kube_exchange_end(&exchange);
     return response->outcome;
 }
 

@@ -36,17 +36,13 @@ struct kube_async_call {
 enum fs_status kube_async_open(struct kube_async **out, struct ev_loop *loop,
                                struct kube_client *client, struct err *err)
 {
-    struct kube_async *async = calloc(1, sizeof(*async));
+    AUTO_FREE struct kube_async *async = calloc(1, sizeof(*async));
     if (async == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     *async = (struct kube_async){.loop = loop, .client = client};
-    enum fs_status status = http_open(&async->http, loop, err);
-    if (status != ST_OK) {
-        free(async);
-        return status;
-    }
-    *out = async;
+    TRY(http_open(&async->http, loop, err));
+    *out = TAKE(async);
     return ST_OK;
 }
 
@@ -90,13 +86,11 @@ static void on_answer(void *context, struct http_call_answer *answer)
     }
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
     struct kube_async_call *call = timer->data;
     struct http_call_request request;
     struct err err = {0};
-    (void)loop;
-    (void)events;
     enum kube_next next = kube_exchange_prepare(&call->exchange, &request);
     if (next == KUBE_NEXT_WAIT) {
         advance_after(call, KUBE_CREDENTIALS_POLL_NS);
@@ -118,7 +112,7 @@ enum fs_status kube_async_get(struct kube_async *async, const struct kube_reques
     size_t accept_bytes = request->accept != NULL ? strlen(request->accept) + 1 : 0;
     struct kube_async_call *call = calloc(1, sizeof(*call) + path_bytes + accept_bytes);
     if (call == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     struct kube_request copy = {.method = KUBE_GET,
                                 .path = memcpy(call->texts, request->path, path_bytes),

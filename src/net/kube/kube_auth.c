@@ -52,14 +52,14 @@ static void set_times(struct kube_auth *auth, int64_t now_ns)
 static void *refresh(void *context)
 {
     struct kube_auth *auth = context;
-    struct kube_credentials fresh;
+    AUTO(kube_credentials_destroy) struct kube_credentials fresh = {0};
     struct err err = {0};
     kube_credentials_init(&fresh);
     enum fs_status status = auth->has_plugin ? kube_credentials_exec(&fresh, auth->config, auth->ca,
                                                                      &auth->is_stopping, &err)
                                              : kube_credentials_read(&fresh, auth->config, &err);
     int64_t now_ns = clock_boot_ns();
-    pthread_mutex_lock(&auth->mutex);
+    LOCK_SCOPE(&auth->mutex);
     if (status == ST_OK) {
         struct kube_credentials old = auth->current;
         auth->current = fresh;
@@ -72,8 +72,6 @@ static void *refresh(void *context)
     auth->last_error = err;
     auth->is_rejected = false;
     auth->is_refreshing = false;
-    pthread_mutex_unlock(&auth->mutex);
-    kube_credentials_destroy(&fresh);
     return NULL;
 }
 
@@ -82,7 +80,7 @@ enum fs_status kube_auth_open(struct kube_auth **out, const struct kubeconfig *c
 {
     struct kube_auth *auth = calloc(1, sizeof(*auth));
     if (auth == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     auth->config = config;
     auth->ca = ca;
@@ -137,41 +135,34 @@ enum fs_status kube_auth_get(struct kube_auth *auth, int64_t now_ns, struct kube
                              uint64_t *generation, struct err *err)
 {
     enum fs_status status = ST_AGAIN;
-    pthread_mutex_lock(&auth->mutex);
+    LOCK_SCOPE(&auth->mutex);
     if ((auth->is_rejected || now_ns >= auth->refresh_at_ns) && !auth->is_refreshing &&
         now_ns >= auth->backoff_until_ns) {
         start_refresh(auth);
     }
     if (auth->generation > 0 && !auth->is_rejected && now_ns < auth->expires_at_ns) {
         *generation = auth->generation;
-        status = kube_credentials_copy(out, &auth->current)
-                     ? ST_OK
-                     : err_set(err, ST_NO_MEMORY, "out of memory");
+        status = kube_credentials_copy(out, &auth->current) ? ST_OK : err_no_memory(err);
     } else if (!auth->is_refreshing) {
         status = err_set(err, ST_REFUSED, "%s", auth->last_error.text);
     }
-    pthread_mutex_unlock(&auth->mutex);
     return status;
 }
 
 bool kube_auth_reject(struct kube_auth *auth, int64_t now_ns, uint64_t generation)
 {
-    pthread_mutex_lock(&auth->mutex);
+    LOCK_SCOPE(&auth->mutex);
     bool may_refresh = auth->has_files || (auth->has_plugin && now_ns >= auth->backoff_until_ns &&
                                            now_ns >= auth->next_rejection_ns);
     if (may_refresh && generation == auth->generation) {
         auth->is_rejected = true;
         auth->next_rejection_ns = now_ns + PLUGIN_BACKOFF_NS;
     }
-    bool may_differ = auth->is_rejected || generation != auth->generation;
-    pthread_mutex_unlock(&auth->mutex);
-    return may_differ;
+    return auth->is_rejected || generation != auth->generation;
 }
 
 struct err kube_auth_last_error(struct kube_auth *auth)
 {
-    pthread_mutex_lock(&auth->mutex);
-    struct err err = auth->last_error;
-    pthread_mutex_unlock(&auth->mutex);
-    return err;
+    LOCK_SCOPE(&auth->mutex);
+    return auth->last_error;
 }

@@ -136,7 +136,7 @@ static enum fs_status read_pem(struct strbuf *out, const char *key,
         return read_file(out, key, pem->path, err);
     }
     strbuf_put(out, pem->text);
-    return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return strbuf_check(out, err);
 }
 
 enum fs_status kube_credentials_read_ca(struct strbuf *out, const struct kubeconfig *config,
@@ -160,12 +160,13 @@ static enum fs_status read_authorization(struct kube_credentials *out,
                                          const struct kubeconfig *config, struct err *err)
 {
     enum fs_status status = ST_OK;
-    struct strbuf text;
-    strbuf_init(&text, alloc_wiped());
+    SECRET_BUF(text);
     if (config->token_path != NULL) {
         struct err *file_err = config->token == NULL ? err : NULL;
         status = read_file(&text, "tokenFile", config->token_path, file_err);
-        status = status == ST_OK ? set_token(out, text.text, file_err) : status;
+        if (status == ST_OK) {
+            status = set_token(out, text.text, file_err);
+        }
     }
     if (config->token != NULL && out->authorization.length == 0) {
         status = set_token(out, config->token, err);
@@ -176,21 +177,19 @@ static enum fs_status read_authorization(struct kube_credentials *out,
         strbuf_put(&out->authorization, "Basic ");
         base64_put(&out->authorization, text.text, text.length, BASE64_STANDARD);
     }
-    strbuf_destroy(&text);
     return status;
 }
 
 enum fs_status kube_credentials_read(struct kube_credentials *out, const struct kubeconfig *config,
                                      struct err *err)
 {
-    enum fs_status status = read_authorization(out, config, err);
-    if (status == ST_OK && (config->cert.text != NULL || config->cert.path != NULL)) {
-        status = read_pem(&out->cert, "client-certificate", &config->cert, err);
-        status = status == ST_OK ? read_pem(&out->key, "client-key", &config->key, err) : status;
-        status = status == ST_OK ? check_key_pair(out, err) : status;
+    TRY(read_authorization(out, config, err));
+    if (config->cert.text != NULL || config->cert.path != NULL) {
+        TRY(read_pem(&out->cert, "client-certificate", &config->cert, err));
+        TRY(read_pem(&out->key, "client-key", &config->key, err));
+        TRY(check_key_pair(out, err));
     }
-    return status != ST_OK || is_complete(out) ? status
-                                               : err_set(err, ST_NO_MEMORY, "out of memory");
+    return is_complete(out) ? ST_OK : err_no_memory(err);
 }
 
 /* ---- exec plugins ---- */
@@ -206,47 +205,45 @@ static void put_string(struct strbuf *out, struct json_span map, const char *key
 static enum fs_status parse_status(struct kube_credentials *out, struct json_span map,
                                    struct err *err)
 {
-    enum fs_status status = ST_OK;
     struct json_span expiry = kube_yaml_member(map, "expirationTimestamp");
-    struct strbuf token;
-    strbuf_init(&token, alloc_wiped());
+    SECRET_BUF(token);
     put_string(&token, map, "token");
     put_string(&out->cert, map, "clientCertificateData");
     put_string(&out->key, map, "clientKeyData");
     bool has_pair = out->cert.length > 0 || out->key.length > 0;
     if (token.length == 0 && !has_pair) {
-        status = err_set(err, ST_INVALID, "its status has no token and no client certificate");
+        return err_set(err, ST_INVALID, "its status has no token and no client certificate");
     } else if (expiry.text != NULL && !json_get_time(expiry, "", &out->expires_at_ns)) {
         /* A year beyond our range is as good as no expiry. */
         char text[DURATION_TEXT_BYTES + 16] = "";
         (void)json_get_text(expiry, "", text, sizeof(text));
         if (strspn(text, "0123456789") != 4 || strlen(text) < 20 || text[10] != 'T') {
-            status = err_set(err, ST_INVALID, "its expirationTimestamp is not an RFC 3339 time");
+            return err_set(err, ST_INVALID, "its expirationTimestamp is not an RFC 3339 time");
         }
     }
-    status = status == ST_OK && token.length > 0 ? set_token(out, token.text, err) : status;
-    status = status == ST_OK && has_pair ? check_key_pair(out, err) : status;
-    strbuf_destroy(&token);
-    return status != ST_OK || is_complete(out) ? status
-                                               : err_set(err, ST_NO_MEMORY, "out of memory");
+    if (token.length > 0) {
+        TRY(set_token(out, token.text, err));
+    }
+    if (has_pair) {
+        TRY(check_key_pair(out, err));
+    }
+    return is_complete(out) ? ST_OK : err_no_memory(err);
 }
 
 enum fs_status kube_credentials_parse(struct kube_credentials *out, const char *text, size_t length,
                                       const char *api_version, struct err *err)
 {
-    struct strbuf json;
-    strbuf_init(&json, alloc_wiped());
+    SECRET_BUF(json);
     enum fs_status status = kube_yaml_to_json(text, length, &json, NULL);
     struct json_span root = json_span_buf(&json);
     if (status != ST_OK || !json_is_text(kube_yaml_member(root, "kind"), "", "ExecCredential")) {
         status = err_set(err, ST_INVALID, "its output is not an ExecCredential in JSON");
     } else if (!json_is_text(kube_yaml_member(root, "apiVersion"), "", api_version)) {
-        status = err_set(err, ST_INVALID,
-                         "its output does not have the kubeconfig's apiVersion, %s", api_version);
+        return err_set(err, ST_INVALID, "its output does not have the kubeconfig's apiVersion, %s",
+                       api_version);
     } else {
-        status = parse_status(out, kube_yaml_member(root, "status"), err);
+        TRY(parse_status(out, kube_yaml_member(root, "status"), err));
     }
-    strbuf_destroy(&json);
     return status;
 }
 
@@ -349,17 +346,16 @@ enum fs_status kube_credentials_exec(struct kube_credentials *out, const struct 
 {
     char name[96];
     struct err cause = {0};
-    struct strbuf info;
     struct subprocess_result result;
     (void)snprintf(name, sizeof(name), "exec plugin %.64s",
                    nats_secret_name(path_name(config->exec.argv[0])));
     (void)text_drop_partial(name);
-    strbuf_init(&info, alloc_wiped());
+    SECRET_BUF(info);
     put_exec_info(&info, config, ca);
-    const char **variables = info.has_failed ? NULL : build_environment(&config->exec, info.text);
+    AUTO_FREE const char **variables =
+        info.has_failed ? NULL : build_environment(&config->exec, info.text);
     if (variables == NULL) {
-        strbuf_destroy(&info);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     const struct subprocess plugin = {.name = name,
                                       .argv = config->exec.argv,
@@ -375,7 +371,5 @@ enum fs_status kube_credentials_exec(struct kube_credentials *out, const struct 
         status = err_set(err, cause.status, "%s: %s", name, cause.text);
     }
     subprocess_result_end(&result);
-    free(variables);
-    strbuf_destroy(&info);
     return status;
 }

@@ -194,8 +194,7 @@ enum fs_status kube_endpoint_init(struct kube_endpoint *out, const struct kubeco
 {
     *out = (struct kube_endpoint){0};
     CURLU *url = curl_url();
-    enum fs_status status = url != NULL ? set_server(out, config, url, err)
-                                        : err_set(err, ST_NO_MEMORY, "out of memory");
+    enum fs_status status = url != NULL ? set_server(out, config, url, err) : err_no_memory(err);
     curl_url_cleanup(url);
     return status;
 }

@@ -96,7 +96,7 @@ enum fs_status kube_yaml_to_json(const char *text, size_t length, struct strbuf 
 {
     if (json_is_valid(json_span(text, length))) { /* libyaml rejects some valid JSON */
         strbuf_put_bytes(out, text, length);
-        return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+        return strbuf_check(out, err);
     }
     struct converter converter = {.out = out};
     enum fs_status status = yaml_scan(text, length, MAX_ANCHORS, convert_step, &converter, err);
@@ -107,9 +107,7 @@ enum fs_status kube_yaml_to_json(const char *text, size_t length, struct strbuf 
         return err_set(err, ST_INVALID, "line %zu: %s", converter.line, converter.problem);
     }
     strbuf_put(out, out->length == 0 ? "null" : "");
-    if (out->has_failed) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
-    }
+    TRY(strbuf_check(out, err));
     return json_is_valid(json_span_buf(out))
                ? ST_OK
                : err_set(err, ST_INVALID, "its aliases are nested too deeply");

@@ -156,11 +156,9 @@ static const char *resolve_path(struct reader *reader, const char *path, const c
 /* Base64 may be wrapped over several lines. */
 static const char *decode_pem(struct reader *reader, const char *base64, const char *key)
 {
-    struct strbuf joined;
-    struct strbuf pem;
     const char *text = NULL;
-    strbuf_init(&joined, alloc_wiped());
-    strbuf_init(&pem, alloc_wiped());
+    SECRET_BUF(joined);
+    SECRET_BUF(pem);
     for (const char *at = base64; *at != '\0'; at += strspn(at, " \t\r\n")) {
         size_t length = strcspn(at, " \t\r\n");
         strbuf_put_bytes(&joined, at, length);
@@ -172,8 +170,6 @@ static const char *decode_pem(struct reader *reader, const char *base64, const c
     } else {
         fail(reader, ST_INVALID, "%s must be a PEM file encoded as base64", key);
     }
-    strbuf_destroy(&joined);
-    strbuf_destroy(&pem);
     return text;
 }
 
@@ -210,8 +206,7 @@ static bool has_name(struct json_span entry, const char *name)
 static void report_missing(struct reader *reader, const char *kind, const char *list_key,
                            const char *shown)
 {
-    struct strbuf names;
-    strbuf_init(&names, alloc_heap());
+    TEXT_BUF(names);
     for (size_t i = 0; i < reader->count; i++) {
         struct json_list list = get_list(reader, json_span_buf(&reader->files[i].json), list_key);
         while (names.length < 200 && json_list_object(&list)) {
@@ -226,7 +221,6 @@ static void report_missing(struct reader *reader, const char *kind, const char *
                   reader->count > 1 ? " or the other kubeconfig files" : "",
                   reader->count > 1 ? "have" : "has", names.length > 0 ? "" : "no ",
                   names.length > 0 ? names.text : list_key, names.length >= 200 ? ", …" : "");
-    strbuf_destroy(&names);
 }
 
 /* The body of a context, cluster or user. Later messages and relative paths refer to this entry. */
@@ -428,10 +422,9 @@ enum fs_status kubeconfig_select(struct kubeconfig *out, const struct kubeconfig
 void kubeconfig_destroy(struct kubeconfig *config)
 {
     while (config->texts != NULL) {
-        struct kubeconfig_text *block = config->texts;
+        AUTO_FREE struct kubeconfig_text *block = config->texts;
         config->texts = block->next;
         explicit_bzero(block->text, block->bytes);
-        free(block);
     }
     *config = (struct kubeconfig){0};
 }

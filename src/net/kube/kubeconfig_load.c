@@ -49,13 +49,12 @@ enum fs_status kubeconfig_load(struct kubeconfig *out, const char *paths, const 
                                struct err *err)
 {
     struct kubeconfig_file files[KUBECONFIG_MAX_FILES];
-    struct strbuf list;
     size_t count = 0;
     *out = (struct kubeconfig){0};
-    strbuf_init(&list, alloc_heap());
+    TEXT_BUF(list);
     put_paths(&list, paths);
-    char *names = list.has_failed ? NULL : strdup(list.text);
-    enum fs_status status = names != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+    AUTO_FREE char *names = list.has_failed ? NULL : strdup(list.text);
+    enum fs_status status = names != NULL ? ST_OK : err_no_memory(err);
     for (char *rest = names; status == ST_OK && rest != NULL;) {
         const char *path = strsep(&rest, ":");
         if (count == KUBECONFIG_MAX_FILES) {
@@ -79,7 +78,5 @@ enum fs_status kubeconfig_load(struct kubeconfig *out, const char *paths, const 
     for (size_t i = 0; i < count; i++) {
         strbuf_destroy(&files[i].json);
     }
-    free(names);
-    strbuf_destroy(&list);
     return status;
 }

@@ -89,7 +89,7 @@ static void take_event(struct scan *scan, struct yaml_step *step)
 static enum fs_status report_syntax(const yaml_parser_t *parser, struct err *err)
 {
     if (parser->problem == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     if (parser->error == YAML_READER_ERROR) {
         return err_set(err, ST_INVALID, "not UTF-8 text at byte %zu: %s", parser->problem_offset,
@@ -118,10 +118,9 @@ enum fs_status yaml_scan(const char *text, size_t length, size_t max_anchors, ya
         return err_set(err, ST_FULL, "the file has more %%TAG directives than the limit of %d",
                        YAML_SCAN_MAX_TAGS);
     }
-    struct scan *scan = calloc(1, sizeof(*scan) + max_anchors * sizeof(scan->anchors[0]));
+    AUTO_FREE struct scan *scan = calloc(1, sizeof(*scan) + max_anchors * sizeof(scan->anchors[0]));
     if (scan == NULL || !yaml_parser_initialize(&parser)) {
-        free(scan);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     scan->max_anchors = max_anchors;
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, length);
@@ -146,6 +145,5 @@ enum fs_status yaml_scan(const char *text, size_t length, size_t max_anchors, ya
     for (size_t i = 0; i < scan->anchor_count; i++) {
         free(scan->anchors[i].name);
     }
-    free(scan);
     return status;
 }

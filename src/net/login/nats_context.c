@@ -77,7 +77,7 @@ static const char *raw_field(struct reader *reader, const char *key)
         return NULL;
     }
     if (!cJSON_IsString(item)) {
-        err_set(&reader->err, ST_INVALID, "field \"%s\" must be a string", key);
+        (void)err_set(&reader->err, ST_INVALID, "field \"%s\" must be a string", key);
         return NULL;
     }
     return item->valuestring[0] != '\0' ? item->valuestring : NULL;
@@ -89,7 +89,7 @@ static char *take_text(struct reader *reader, struct strbuf *text)
     char *copy = text->has_failed ? NULL : strdup(text->text);
     strbuf_destroy(text);
     if (copy == NULL) {
-        err_set(&reader->err, ST_NO_MEMORY, "no memory");
+        (void)err_set(&reader->err, ST_NO_MEMORY, "no memory");
     }
     return copy;
 }
@@ -105,7 +105,7 @@ static char *read_field(struct reader *reader, const char *key, enum context_kin
     }
     strbuf_init(&text, alloc_wiped());
     if (context_value_put(&text, value, kind, &cause) != ST_OK) {
-        err_set(&reader->err, cause.status, "field \"%s\": %s", key, cause.text);
+        (void)err_set(&reader->err, cause.status, "field \"%s\": %s", key, cause.text);
     }
     return take_text(reader, &text);
 }
@@ -113,7 +113,8 @@ static char *read_field(struct reader *reader, const char *key, enum context_kin
 static void reject_field(struct reader *reader, const char *key, const char *remedy)
 {
     if (raw_field(reader, key) != NULL) {
-        err_set(&reader->err, ST_UNSUPPORTED, "field \"%s\" is not supported; %s", key, remedy);
+        (void)err_set(&reader->err, ST_UNSUPPORTED, "field \"%s\" is not supported; %s", key,
+                      remedy);
     }
 }
 
@@ -121,12 +122,12 @@ static void add_url(struct reader *reader, struct nats_context *out, const char 
 {
     const char *problem = nats_url_problem(url);
     if (out->url_count == NATS_CONTEXT_URLS) {
-        err_set(&reader->err, ST_INVALID, "field \"url\" lists more than %d servers",
-                NATS_CONTEXT_URLS);
+        (void)err_set(&reader->err, ST_INVALID, "field \"url\" lists more than %d servers",
+                      NATS_CONTEXT_URLS);
     } else if (problem != NULL) {
-        err_set(&reader->err, ST_INVALID, "field \"url\": %s", problem);
+        (void)err_set(&reader->err, ST_INVALID, "field \"url\": %s", problem);
     } else if ((out->urls[out->url_count] = strdup(url)) == NULL) {
-        err_set(&reader->err, ST_NO_MEMORY, "no memory");
+        (void)err_set(&reader->err, ST_NO_MEMORY, "no memory");
     } else {
         out->login.use_tls = out->login.use_tls || strncmp(url, "tls://", 6) == 0;
         out->url_count++;
@@ -135,7 +136,7 @@ static void add_url(struct reader *reader, struct nats_context *out, const char 
 
 static void read_urls(struct reader *reader, struct nats_context *out)
 {
-    char *list = read_field(reader, "url", CONTEXT_URLS);
+    AUTO_FREE char *list = read_field(reader, "url", CONTEXT_URLS);
     if (list != NULL) {
         size_t list_bytes = strlen(list);
         char *rest = NULL;
@@ -144,7 +145,6 @@ static void read_urls(struct reader *reader, struct nats_context *out)
             add_url(reader, out, url);
         }
         explicit_bzero(list, list_bytes); /* strtok_r() has cut it */
-        free(list);
     }
     if (out->url_count == 0) {
         add_url(reader, out, DEFAULT_URL);
@@ -158,7 +158,7 @@ static void read_servers(struct reader *reader, struct nats_context *out)
     reject_field(reader, "socks_proxy", "nats.c connects directly");
     reject_field(reader, "windows_cert_store", "set \"cert\" and \"key\" instead");
     if (tls_first != NULL && !cJSON_IsNull(tls_first) && !cJSON_IsBool(tls_first)) {
-        err_set(&reader->err, ST_INVALID, "field \"tls_first\" must be true or false");
+        (void)err_set(&reader->err, ST_INVALID, "field \"tls_first\" must be true or false");
     }
     out->login.tls_first = cJSON_IsTrue(tls_first);
     out->login.cert_file = read_field(reader, "cert", CONTEXT_PATH);
@@ -176,9 +176,9 @@ static void read_key_field(struct reader *reader, const char *key, const char **
     if (value != NULL && context_value_is_reference(value)) {
         *text = read_field(reader, key, CONTEXT_SECRET);
         if (text_equal(*text, value)) {
-            err_set(&reader->err, ST_UNSUPPORTED,
-                    "field \"%s\": only a path, file://, env:// and data:;base64 are supported",
-                    key);
+            (void)err_set(
+                &reader->err, ST_UNSUPPORTED,
+                "field \"%s\": only a path, file://, env:// and data:;base64 are supported", key);
         }
     } else {
         *path = read_field(reader, key, CONTEXT_PATH);
@@ -196,7 +196,7 @@ static void put_jwt_part(struct reader *reader, const char *key, struct strbuf *
     struct err cause = {0};
     strbuf_init(&file, alloc_wiped());
     if (is_path && text != NULL && nats_secret_read(&file, text, &cause) != ST_OK) {
-        err_set(&reader->err, ST_IO, "field \"%s\": %s", key, cause.text);
+        (void)err_set(&reader->err, ST_IO, "field \"%s\": %s", key, cause.text);
     }
     strbuf_put(creds, is_path || text == NULL ? file.text : text);
     strbuf_put_char(creds, '\n');
@@ -290,17 +290,17 @@ static enum fs_status read_context(struct nats_context *out, const char *which, 
     out->path = take_text(&reader, &text);
     strbuf_init(&text, alloc_wiped());
     if (out->path == NULL || nats_secret_read(&text, out->path, &reader.err) != ST_OK) {
-        err_set(err, reader.err.status, "context %s", reader.err.text);
+        (void)err_set(err, reader.err.status, "context %s", reader.err.text);
     } else {
         const char *end = text.text;
         cJSON *root = cJSON_ParseWithOpts(text.text, &end, false);
         reader.root = root;
         out->name = strdup(which);
         if (json_is_too_deep(json_span_buf(&text))) {
-            err_set(&reader.err, ST_INVALID, "the file is " JSON_TOO_DEEP);
+            (void)err_set(&reader.err, ST_INVALID, "the file is " JSON_TOO_DEEP);
         } else if (!cJSON_IsObject(root)) {
-            err_set(&reader.err, ST_INVALID, "the file is not a JSON object (line %zu)",
-                    root == NULL ? line_of(text.text, end) : 1);
+            (void)err_set(&reader.err, ST_INVALID, "the file is not a JSON object (line %zu)",
+                          root == NULL ? line_of(text.text, end) : 1);
         }
         read_servers(&reader, out);
         if (with_login) {
@@ -311,7 +311,7 @@ static enum fs_status read_context(struct nats_context *out, const char *which, 
         wipe_json(root);
         cJSON_Delete(root);
         if (reader.err.status != ST_OK) {
-            err_set(err, reader.err.status, "context %s: %s", which, reader.err.text);
+            (void)err_set(err, reader.err.status, "context %s: %s", which, reader.err.text);
         }
     }
     strbuf_destroy(&text);

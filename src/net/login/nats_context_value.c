@@ -80,12 +80,10 @@ static void put_urls(struct strbuf *out, const char *text)
 
 static enum fs_status put_file(struct strbuf *out, const char *value, struct err *err)
 {
-    struct strbuf path;
     struct err cause = {0};
-    strbuf_init(&path, alloc_wiped());
+    SECRET_BUF(path);
     put_path(&path, value);
     enum fs_status status = nats_secret_read(out, path.text, &cause);
-    strbuf_destroy(&path);
     return status == ST_OK ? ST_OK
                            : err_set(err, status == ST_INVALID ? status : ST_IO, "%s", cause.text);
 }

@@ -65,13 +65,10 @@ bool nats_creds_has_jwt(const char *text)
 
 static cJSON *parse_claims(const char *jwt)
 {
-    struct strbuf json;
     const char *payload = jwt + strcspn(jwt, ".") + 1;
-    strbuf_init(&json, alloc_wiped());
+    SECRET_BUF(json);
     bool is_decoded = nats_secret_decode(&json, payload, strcspn(payload, "."));
-    cJSON *claims = is_decoded ? cJSON_Parse(json.text) : NULL;
-    strbuf_destroy(&json);
-    return claims;
+    return is_decoded ? cJSON_Parse(json.text) : NULL;
 }
 
 /* What is wrong with the JWT or with its seed; NULL when nothing is. */
@@ -173,8 +170,7 @@ struct validity nats_creds_validity(const struct nats_login *login)
 
 static bool write_creds(const struct creds *creds, int fd)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_wiped());
+    SECRET_BUF(text);
     if (creds->jwt != NULL) {
         strbuf_put(&text, JWT_BEGINS);
         strbuf_put_bytes(&text, creds->jwt, creds->jwt_length);
@@ -183,9 +179,7 @@ static bool write_creds(const struct creds *creds, int fd)
     strbuf_put(&text, SEED_BEGINS);
     strbuf_put(&text, creds->seed);
     strbuf_put(&text, "\n------END USER NKEY SEED------\n");
-    bool is_written = !text.has_failed && file_write_all(fd, text.text, text.length);
-    strbuf_destroy(&text);
-    return is_written;
+    return !text.has_failed && file_write_all(fd, text.text, text.length);
 }
 
 /* The line after a heading in the memory file, whose descriptor is the closure. Wipe and free it. */
@@ -194,7 +188,7 @@ static char *read_line_after(const char *heading, void *closure)
     int fd = (int)(intptr_t)closure;
     struct stat info;
     size_t bytes = fstat(fd, &info) == 0 ? (size_t)info.st_size : 0;
-    char *text = calloc(1, bytes + 1);
+    AUTO_FREE char *text = calloc(1, bytes + 1);
     if (text == NULL) {
         return NULL;
     }
@@ -202,22 +196,19 @@ static char *read_line_after(const char *heading, void *closure)
     char *line =
         at != NULL ? strndup(at + strlen(heading), strcspn(at + strlen(heading), "\n")) : NULL;
     explicit_bzero(text, bytes);
-    free(text);
     return line;
 }
 
-static natsStatus give_jwt(char **jwt, char **error_text, void *closure)
+static natsStatus give_jwt(char **jwt, char **, void *closure)
 {
-    (void)error_text;
     *jwt = read_line_after(JWT_BEGINS, closure);
     return *jwt != NULL ? NATS_OK : NATS_IO_ERROR;
 }
 
-static natsStatus sign_nonce(char **error_text, unsigned char **signature, int *length,
-                             const char *nonce, void *closure)
+static natsStatus sign_nonce(char **, unsigned char **signature, int *length, const char *nonce,
+                             void *closure)
 {
-    (void)error_text;
-    char *seed = read_line_after(SEED_BEGINS, closure);
+    AUTO_FREE char *seed = read_line_after(SEED_BEGINS, closure);
     if (seed == NULL) {
         return NATS_IO_ERROR;
     }
@@ -225,7 +216,6 @@ static natsStatus sign_nonce(char **error_text, unsigned char **signature, int *
     natsStatus status =
         nats_Sign(seed, nonce != NULL && nonce[0] != '\0' ? nonce : "-", signature, length);
     explicit_bzero(seed, strlen(seed));
-    free(seed);
     return status;
 }
 

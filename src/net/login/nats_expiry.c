@@ -16,6 +16,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/net/nats_secret.h"
 #include "nats_creds.h"
 #include "nats_trust.h"
@@ -39,8 +40,7 @@ struct login_validity nats_login_validity(const struct nats_login *login)
 {
     struct login_validity out = {.jwt = nats_creds_validity(login)};
     char no_passphrase[] = "";
-    struct strbuf file;
-    strbuf_init(&file, alloc_wiped()); /* it may hold the key too */
+    SECRET_BUF(file); /* it may hold the key too */
     if (login->cert_file != NULL && nats_secret_read(&file, login->cert_file, NULL) == ST_OK) {
         BIO *pem = BIO_new_mem_buf(file.text, -1);
         X509 *certificate =
@@ -50,7 +50,6 @@ struct login_validity nats_login_validity(const struct nats_login *login)
         BIO_free(pem);
         ERR_clear_error();
     }
-    strbuf_destroy(&file);
     return out;
 }
 
@@ -89,12 +88,11 @@ size_t nats_list_certificates(int64_t since_mono_ns,
                               struct nats_certificate out[NATS_CERTIFICATES_MOST])
 {
     size_t count = 0;
-    pthread_mutex_lock(&mutex);
+    LOCK_SCOPE(&mutex);
     for (size_t i = 0; i < NATS_CERTIFICATES_MOST; i++) {
         if (seen[i].seen_mono_ns > since_mono_ns) {
             out[count++] = seen[i];
         }
     }
-    pthread_mutex_unlock(&mutex);
     return count;
 }

@@ -95,11 +95,10 @@ static void on_tls_event(const SSL *ssl, int where, int result)
 }
 
 /* The bundle takes 0.8 MB once it is parsed, so it is added only if the other sources do not suffice. */
-static int verify_with_bundle(X509_STORE_CTX *check, void *context)
+static int verify_with_bundle(X509_STORE_CTX *check, void *)
 {
     X509_STORE *store = X509_STORE_CTX_get0_store(check);
     X509_STORE_CTX *trial = X509_STORE_CTX_new();
-    (void)context;
     (void)ERR_set_mark();
     bool is_trusted = trial != NULL &&
                       X509_STORE_CTX_init(trial, store, X509_STORE_CTX_get0_cert(check),

@@ -113,34 +113,29 @@ static natsStatus set_user(natsOptions *options, const struct nats_login *login)
 
 static void put_url_part(struct strbuf *out, const char *text, size_t length)
 {
-    struct strbuf plain;
-    strbuf_init(&plain, alloc_wiped());
+    SECRET_BUF(plain);
     nats_url_decode(&plain, text, length);
     put_escaped(out, plain.text);
     out->has_failed = out->has_failed || plain.has_failed;
-    strbuf_destroy(&plain);
 }
 
 /* A copy whose login reaches the server as the nats CLI would send it; NULL without memory. */
 static char *url_for_library(const char *url)
 {
     struct nats_url parts = nats_url_split(url);
-    struct strbuf out;
-    strbuf_init(&out, alloc_wiped());
+    SECRET_BUF(out);
     strbuf_put_bytes(&out, url, parts.user);
     put_url_part(&out, url + parts.user, parts.user_length);
     strbuf_put(&out, parts.password_length > 0 ? ":" : "");
     put_url_part(&out, url + parts.password, parts.password_length);
     strbuf_put(&out, parts.host > parts.user ? "@" : "");
     strbuf_put(&out, url + parts.host);
-    char *copy = out.has_failed ? NULL : strdup(out.text);
-    strbuf_destroy(&out);
-    return copy;
+    return out.has_failed ? NULL : strdup(out.text);
 }
 
 static natsStatus set_servers(natsOptions *options, const char *const *urls, size_t url_count)
 {
-    const char **servers = calloc(url_count + 1, sizeof(*servers));
+    AUTO_FREE const char **servers = calloc(url_count + 1, sizeof(*servers));
     if (servers == NULL) {
         return NATS_NO_MEMORY;
     }
@@ -154,7 +149,6 @@ static natsStatus set_servers(natsOptions *options, const char *const *urls, siz
     for (size_t i = 0; i < url_count; i++) {
         nats_secret_free(servers[i]);
     }
-    free(servers);
     return status;
 }
 
@@ -198,6 +192,8 @@ static natsStatus set_behavior(natsOptions *options, const char *name)
     return status;
 }
 
+DEFINE_AUTO(natsOptions_Destroy, natsOptions *)
+
 enum fs_status nats_options_make(natsOptions **out, const char *name, const char *const *urls,
                                  size_t url_count, const struct nats_login *login, int *keys_fd,
                                  struct err *err)
@@ -208,9 +204,8 @@ enum fs_status nats_options_make(natsOptions **out, const char *name, const char
             return err_set(err, ST_INVALID, "%s", problem);
         }
     }
-    natsOptions *options = NULL;
+    AUTO(natsOptions_Destroy_at) natsOptions *options = NULL;
     natsStatus status = natsOptions_Create(&options);
-    enum fs_status done = ST_OK;
     if (status == NATS_OK) {
         status = set_servers(options, urls, url_count);
     }
@@ -224,20 +219,12 @@ enum fs_status nats_options_make(natsOptions **out, const char *name, const char
         status = set_behavior(options, name);
     }
     if (status != NATS_OK) {
-        done = err_set(err, ST_INVALID, "connection options: %s", natsStatus_GetText(status));
-        goto out;
+        return err_set(err, ST_INVALID, "connection options: %s", natsStatus_GetText(status));
     }
     if (wants_tls(urls, url_count, login)) {
-        done = nats_tls_set(options, login, err);
+        TRY(nats_tls_set(options, login, err));
     }
-    if (done == ST_OK) {
-        done = nats_creds_set(options, login, keys_fd, err);
-    }
-out:
-    if (done != ST_OK) {
-        natsOptions_Destroy(options);
-        return done;
-    }
-    *out = options;
+    TRY(nats_creds_set(options, login, keys_fd, err));
+    *out = TAKE(options);
     return ST_OK;
 }

@@ -80,8 +80,7 @@ const char *nats_secret_name(const char *name)
 void nats_secret_free(const char *text)
 {
     if (text != NULL) {
-        char *own = (char *)(uintptr_t)text;
+        AUTO_FREE char *own = (char *)(uintptr_t)text;
         explicit_bzero(own, strlen(own));
-        free(own);
     }
 }

@@ -73,12 +73,8 @@ static enum fs_status check_ca(const char *path, struct err *err)
 }
 
 /* NOLINTNEXTLINE(readability-non-const-parameter): the signature is OpenSSL's */
-static int refuse_passphrase(char *buffer, int bytes, int is_writing, void *context)
+static int refuse_passphrase(char *, int, int, void *)
 {
-    (void)buffer;
-    (void)bytes;
-    (void)is_writing;
-    (void)context;
     return -1;
 }
 
@@ -114,11 +110,9 @@ static enum fs_status check_client(const struct nats_login *login, int64_t now_s
     if (login->cert_file == NULL || login->key_file == NULL) {
         return err_set(err, ST_INVALID, "the TLS client certificate has no key: set \"key\" too");
     }
-    enum fs_status status = check_readable("certificate", login->cert_file, err);
-    if (status == ST_OK) {
-        status = check_readable("key", login->key_file, err);
-    }
-    return status == ST_OK ? check_pair(login->cert_file, login->key_file, now_s, err) : status;
+    TRY(check_readable("certificate", login->cert_file, err));
+    TRY(check_readable("key", login->key_file, err));
+    return check_pair(login->cert_file, login->key_file, now_s, err);
 }
 
 enum fs_status nats_login_check_tls(const struct nats_login *login, int64_t now_s, struct err *err)
@@ -142,10 +136,7 @@ enum fs_status nats_login_check_tls(const struct nats_login *login, int64_t now_
 
 enum fs_status nats_tls_set(natsOptions *options, const struct nats_login *login, struct err *err)
 {
-    enum fs_status checked = nats_login_check_tls(login, 0, err);
-    if (checked != ST_OK) {
-        return checked;
-    }
+    TRY(nats_login_check_tls(login, 0, err));
     natsStatus status = natsOptions_SetSecure(options, true);
     if (status == NATS_OK && login->ca_file != NULL) {
         status = natsOptions_LoadCATrustedCertificates(options, login->ca_file);

@@ -21,6 +21,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/events/event_table.h"
 
 #define DEFAULT_BYTES ((size_t)8 << 20)
@@ -76,7 +77,7 @@ struct loop_queue {
 
 static struct loop_queue_batch *take_batch(struct loop_queue *loop_queue, int64_t *dropped)
 {
-    pthread_mutex_lock(&loop_queue->mutex);
+    LOCK_SCOPE(&loop_queue->mutex);
     struct loop_queue_batch *batch = loop_queue->first;
     if (batch != NULL) {
         loop_queue->first = batch->next;
@@ -84,19 +85,16 @@ static struct loop_queue_batch *take_batch(struct loop_queue *loop_queue, int64_
         loop_queue->batches--;
     }
     *dropped = loop_queue->dropped;
-    pthread_mutex_unlock(&loop_queue->mutex);
     return batch;
 }
 
 static void finish_batch(struct loop_queue *loop_queue)
 {
-    struct loop_queue_batch *batch = loop_queue->current;
+    AUTO_FREE struct loop_queue_batch *batch = loop_queue->current;
     loop_queue->current = NULL;
-    pthread_mutex_lock(&loop_queue->mutex);
+    LOCK_SCOPE(&loop_queue->mutex);
     loop_queue->bytes -= batch->bytes;
     pthread_cond_broadcast(&loop_queue->has_room);
-    pthread_mutex_unlock(&loop_queue->mutex);
-    free(batch);
 }
 
 static void report_drops(struct loop_queue *loop_queue, int64_t dropped)
@@ -161,16 +159,13 @@ static void deliver(struct loop_queue *loop_queue)
     }
 }
 
-static void on_gathered(struct ev_loop *loop, struct ev_timer *timer, int revents)
+static void on_gathered(struct ev_loop *, struct ev_timer *timer, int)
 {
-    (void)loop;
-    (void)revents;
     deliver(timer->data);
 }
 
-static void on_wake(struct ev_loop *loop, struct ev_async *async, int revents)
+static void on_wake(struct ev_loop *loop, struct ev_async *async, int)
 {
-    (void)revents;
     struct loop_queue *loop_queue = async->data;
     int64_t gather_ns = loop_queue->options.gather_ns;
     if (gather_ns == 0 || loop_queue->is_behind) {
@@ -267,10 +262,9 @@ void loop_queue_close(struct loop_queue *loop_queue)
 void loop_queue_read_figures(struct loop_queue *loop_queue, struct loop_queue_figures *out)
 {
     *out = loop_queue->figures;
-    pthread_mutex_lock(&loop_queue->mutex);
+    LOCK_SCOPE(&loop_queue->mutex);
     out->dropped = loop_queue->dropped;
     out->most_bytes = (int64_t)loop_queue->most_bytes;
-    pthread_mutex_unlock(&loop_queue->mutex);
 }
 
 /* ---- other threads ---- */
@@ -335,11 +329,10 @@ static void wake_loop(struct loop_queue *loop_queue)
     if (atomic_exchange(&loop_queue->is_woken, true)) {
         return;
     }
-    pthread_mutex_lock(&loop_queue->waking);
+    LOCK_SCOPE(&loop_queue->waking);
     if (!loop_queue->is_stopped) {
         ev_async_send(loop_queue->options.loop, &loop_queue->async);
     }
-    pthread_mutex_unlock(&loop_queue->waking);
 }
 
 /* Put a batch into the ring or free it; false when (some of) it was dropped. */
@@ -408,9 +401,8 @@ static void flush(struct loop_queue_writer *writer)
 static void count_drop(struct loop_queue_writer *writer)
 {
     writer->has_dropped = true;
-    pthread_mutex_lock(&writer->loop_queue->mutex);
+    LOCK_SCOPE(&writer->loop_queue->mutex);
     writer->loop_queue->dropped++;
-    pthread_mutex_unlock(&writer->loop_queue->mutex);
 }
 
 void loop_queue_writer_begin(struct loop_queue_writer *writer, struct loop_queue *loop_queue)

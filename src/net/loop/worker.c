@@ -20,9 +20,8 @@ struct worker {
     pthread_t thread;
 };
 
-static void on_done(void *context, const struct loop_queue_message *message)
+static void on_done(void *context, const struct loop_queue_message *)
 {
-    (void)message;
     const struct worker *worker = context;
     worker->job.done(worker->job.context);
 }

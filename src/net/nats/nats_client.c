@@ -25,6 +25,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/base/wall_clock.h"
 #include "farshore/core/formats/account.h"
 #include "farshore/core/formats/js_api.h"
@@ -162,12 +163,10 @@ static void expire_requests(struct nats_client *client, int64_t until_ns)
     wake_by(client, deadline_ns);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
     struct nats_client *client = timer->data;
     int64_t now_ns = clock_mono_ns();
-    (void)loop;
-    (void)events;
     loop_queue_hurry(client->loop_queue); /* replies that came in time */
     expire_requests(client, now_ns);
 }
@@ -257,12 +256,11 @@ enum fs_status nats_request_send(struct nats_link *link, const struct nats_outgo
 {
     uint64_t unused = 0;
     FS_ASSERT(options->timeout_ns == 0 || link->client->options.loop != NULL);
-    enum fs_status status =
-        nats_request_start(NULL, link, message, options, id != NULL ? id : &unused);
-    if (status == ST_OK && options->timeout_ns > 0) {
+    TRY(nats_request_start(NULL, link, message, options, id != NULL ? id : &unused));
+    if (options->timeout_ns > 0) {
         wake_by(link->client, clock_mono_ns() + options->timeout_ns);
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- the handler's hooks on the loop; the context of each call is the link ---- */
@@ -382,10 +380,9 @@ static bool route_reply(struct nats_link *link, size_t inbox, const struct nats_
 {
     bool is_delivery = inbox != SIZE_MAX;
     uint64_t id = is_delivery ? 0 : id_of(link, message->subject);
-    pthread_mutex_lock(&link->client->mutex);
+    LOCK_SCOPE(&link->client->mutex);
     struct request_entry *entry = id != 0 ? find_request(link, id) : NULL;
     if (entry != NULL && is_answer_of_leaf(entry, message)) {
-        pthread_mutex_unlock(&link->client->mutex);
         return false;
     }
     bool is_for_handler = entry != NULL && entry->queue == NULL;
@@ -399,7 +396,6 @@ static bool route_reply(struct nats_link *link, size_t inbox, const struct nats_
     } else if (is_delivery || id != 0) {
         nats_queue_put_streamed(link, id, inbox, message);
     }
-    pthread_mutex_unlock(&link->client->mutex);
     return is_for_handler;
 }
 
@@ -407,7 +403,7 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
 {
     struct nats_link *link = context;
     const struct nats_client_options *options = &link->client->options;
-    struct loop_queue_writer own;
+    AUTO(loop_queue_writer_end) struct loop_queue_writer own = {0};
     loop_queue_writer_begin(&own, link->client->loop_queue);
     struct loop_queue_writer *writer = link->client->loop_queue != NULL ? &own : NULL;
     struct nats_request request;
@@ -418,13 +414,12 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
         options->handler.on_reply(options->context,
                                   &(struct nats_reply){&request, message, writer});
     }
-    loop_queue_writer_end(&own);
 }
 
 static void set_request_state(struct nats_link *link, const char *reply,
                               enum nats_request_state state)
 {
-    pthread_mutex_lock(&link->client->mutex);
+    LOCK_SCOPE(&link->client->mutex);
     struct request_entry *entry = find_request(link, id_of(link, reply));
     if (entry != NULL && entry->request.state == NATS_REQUEST_QUEUED) {
         entry->request.state = state;
@@ -433,7 +428,6 @@ static void set_request_state(struct nats_link *link, const char *reply,
             nats_queue_wake(entry->queue);
         }
     }
-    pthread_mutex_unlock(&link->client->mutex);
 }
 
 static void on_sent(void *context, const char *reply)
@@ -646,7 +640,9 @@ enum fs_status nats_client_connect(struct nats_client *client, struct nats_link 
     link->client = client;
     link->context = context;
     enum fs_status status = create_inbox(link, endpoint->inbox_prefix, &cause);
-    status = status == ST_OK ? open_connection(link, endpoint, &cause) : status;
+    if (status == ST_OK) {
+        status = open_connection(link, endpoint, &cause);
+    }
     if (status != ST_OK) {
         return endpoint->name != NULL
                    ? err_set(err, status, "region %s: %s", endpoint->name, cause.text)
@@ -729,7 +725,9 @@ enum fs_status nats_client_close(struct nats_client *client, int wait_ms)
         int limit_ms = left_ms > 0 ? (int)left_ms : 0;
         enum fs_status closed = link->share != NULL ? nats_share_leave(link, limit_ms)
                                                     : nats_conn_close(link->conn, limit_ms);
-        status = closed != ST_OK ? closed : status;
+        if (closed != ST_OK) {
+            status = closed;
+        }
     }
     loop_queue_close(client->loop_queue);
     TAILQ_CONCAT(&client->open, &client->history, list);

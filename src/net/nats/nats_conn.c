@@ -31,6 +31,7 @@
 #include "farshore/base/number.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/login_refusal.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/net/nats_listen.h"
@@ -145,20 +146,18 @@ static void wake_owner(struct nats_conn *conn)
 /* False once the connection is stopping: then no call is made. nats_conn_close() waits for those that run. */
 static bool conn_call_begin(struct nats_conn *conn)
 {
-    pthread_mutex_lock(&conn->mutex);
+    LOCK_SCOPE(&conn->mutex);
     bool is_open = !atomic_load(&conn->is_stopping);
     conn->calls += is_open ? 1 : 0;
-    pthread_mutex_unlock(&conn->mutex);
     return is_open;
 }
 
 static void conn_call_end(struct nats_conn *conn)
 {
-    pthread_mutex_lock(&conn->mutex);
+    LOCK_SCOPE(&conn->mutex);
     if (--conn->calls == 0 && atomic_load(&conn->is_stopping)) {
         pthread_cond_broadcast(&conn->done);
     }
-    pthread_mutex_unlock(&conn->mutex);
 }
 
 /* ---- reports ---- */
@@ -217,17 +216,15 @@ static struct nats_conn *conn_of(void *closure)
 }
 
 /* nats.c has one thread for these callbacks, so never query the handle: that blocks on a redial. */
-static void on_disconnected(natsConnection *handle, void *closure)
+static void on_disconnected(natsConnection *, void *closure)
 {
-    (void)handle;
     struct nats_conn *conn = conn_of(closure);
     if (conn == NULL) {
         return;
     }
-    pthread_mutex_lock(&conn->report_mutex);
+    LOCK_SCOPE(&conn->report_mutex);
     conn->losses++;
     report_down(conn, "connection lost", false);
-    pthread_mutex_unlock(&conn->report_mutex);
 }
 
 static void on_reconnected(natsConnection *handle, void *closure)
@@ -236,32 +233,27 @@ static void on_reconnected(natsConnection *handle, void *closure)
     if (conn == NULL) {
         return;
     }
-    pthread_mutex_lock(&conn->report_mutex);
+    LOCK_SCOPE(&conn->report_mutex);
     report_up(conn, handle);
-    pthread_mutex_unlock(&conn->report_mutex);
 }
 
-static void on_closed(natsConnection *handle, void *closure)
+static void on_closed(natsConnection *, void *closure)
 {
-    (void)handle;
     struct nats_conn *conn = conn_of(closure);
     if (conn == NULL) {
         return;
     }
-    pthread_mutex_lock(&conn->mutex);
+    LOCK_SCOPE(&conn->mutex);
     conn->is_closed = true;
     wake_owner(conn);
-    pthread_mutex_unlock(&conn->mutex);
 }
 
 /*
  * Returns the pause in milliseconds, on the thread that redials. nats.c would repeat a refused
  * handshake for ever with the certificates that it has loaded, and report nothing.
  */
-static int64_t on_redial(natsConnection *handle, int attempts, void *closure)
+static int64_t on_redial(natsConnection *, int, void *closure)
 {
-    (void)handle;
-    (void)attempts;
     struct nats_conn *conn = conn_of(closure);
     if (conn != NULL && nats_tls_take_refusal()) {
         pthread_mutex_lock(&conn->mutex);
@@ -293,10 +285,9 @@ static int64_t conn_take_drops(struct nats_conn *conn, natsSubscription *subscri
     return count;
 }
 
-static void on_error(natsConnection *handle, natsSubscription *subscription, natsStatus status,
+static void on_error(natsConnection *, natsSubscription *subscription, natsStatus status,
                      void *closure)
 {
-    (void)handle;
     struct nats_conn *conn = conn_of(closure);
     char clean[REASON_BYTES];
     const char *text = NULL;
@@ -333,11 +324,8 @@ static int64_t header_number(natsMsg *msg, const char *name, int64_t most)
     return is_there && number > 0 && number <= most ? number : 0;
 }
 
-static void on_message(natsConnection *handle, natsSubscription *subscription, natsMsg *msg,
-                       void *closure)
+static void on_message(natsConnection *, natsSubscription *, natsMsg *msg, void *closure)
 {
-    (void)handle;
-    (void)subscription;
     struct conn_subscription *own = closure;
     struct nats_conn *conn = own->conn;
     if (conn_call_begin(conn)) {
@@ -361,10 +349,9 @@ static void on_complete(void *closure)
 {
     struct conn_attempt *attempt = closure;
     struct nats_conn *conn = attempt->conn;
-    pthread_mutex_lock(&conn->mutex);
+    LOCK_SCOPE(&conn->mutex);
     attempt->open_subscriptions--;
     pthread_cond_broadcast(&conn->wake);
-    pthread_mutex_unlock(&conn->mutex);
 }
 
 /* ---- logins: on the owner thread ---- */
@@ -502,8 +489,8 @@ static bool explain_unresolved(const struct nats_conn *conn, struct err *err)
             return false;
         }
     }
-    err_set(err, ST_REFUSED, "cannot resolve the host name %s: %s" RESOLVER_HINT, host,
-            gai_strerror(problem));
+    (void)err_set(err, ST_REFUSED, "cannot resolve the host name %s: %s" RESOLVER_HINT, host,
+                  gai_strerror(problem));
     return problem != 0;
 }
 
@@ -514,9 +501,9 @@ static void conn_explain(const struct nats_conn *conn, natsStatus status, bool i
     bool is_silence = status == NATS_TIMEOUT || status == NATS_CONNECTION_CLOSED;
     if (is_silence && !conn->login.tls_first && has_failed_in("_processExpectedInfo") &&
         has_failed_in("_readOp")) {
-        err_set(err, ST_REFUSED,
-                "%s: no INFO from the server; if it expects the TLS handshake first, %s",
-                natsStatus_GetText(status), TLS_FIRST_REMEDY);
+        (void)err_set(err, ST_REFUSED,
+                      "%s: no INFO from the server; if it expects the TLS handshake first, %s",
+                      natsStatus_GetText(status), TLS_FIRST_REMEDY);
         return;
     }
     if (status == NATS_NO_SERVER && explain_unresolved(conn, err)) {
@@ -528,7 +515,7 @@ static void conn_explain(const struct nats_conn *conn, natsStatus status, bool i
     nats_reason_copy(reason, sizeof(reason),
                      text != NULL && text[0] != '\0' ? text : natsStatus_GetText(status));
     nats_reason_redact(reason, &conn->login);
-    err_set(err, ST_REFUSED, "%s%s", is_tls ? LOGIN_TLS_TEXT ": " : "", reason);
+    (void)err_set(err, ST_REFUSED, "%s%s", is_tls ? LOGIN_TLS_TEXT ": " : "", reason);
 }
 
 /* ---- the send queue: on the owner thread ---- */
@@ -716,9 +703,9 @@ static int64_t connect_once(struct nats_conn *conn, struct err *err)
     }
     if (is_unanswered(status, took_ns)) { /* the credentials may be right, so try again soon */
         bool is_refused = status == NATS_CONNECTION_AUTH_FAILED;
-        err_set(err, ST_REFUSED, "%s after %d s: " LOGIN_UNANSWERED_TEXT,
-                is_refused ? "Authorization Violation" : "no reply to the login",
-                (int)((took_ns + NS_PER_S / 2) / NS_PER_S));
+        (void)err_set(err, ST_REFUSED, "%s after %d s: " LOGIN_UNANSWERED_TEXT,
+                      is_refused ? "Authorization Violation" : "no reply to the login",
+                      (int)((took_ns + NS_PER_S / 2) / NS_PER_S));
         conn->is_login_old = conn->is_login_old || is_refused;
         tear_down(conn);
         return is_refused ? 2 * RETRY_NS : RETRY_NS; /* a longer wait is reported as a refusal */
@@ -741,11 +728,10 @@ static int64_t connect_once(struct nats_conn *conn, struct err *err)
 static void wait_before_retry(struct nats_conn *conn, int64_t wait_ns)
 {
     const struct timespec until = clock_after_ns(wait_ns);
-    pthread_mutex_lock(&conn->mutex);
+    LOCK_SCOPE(&conn->mutex);
     while (!atomic_load(&conn->is_stopping) &&
            pthread_cond_timedwait(&conn->wake, &conn->mutex, &until) == 0) {
     }
-    pthread_mutex_unlock(&conn->mutex);
 }
 
 static void send_message(struct nats_conn *conn, struct publish *message)
@@ -1062,10 +1048,9 @@ void nats_listen_end(struct nats_conn *conn, const char *subject)
 
 void nats_conn_stop(struct nats_conn *conn)
 {
-    pthread_mutex_lock(&conn->mutex);
+    LOCK_SCOPE(&conn->mutex);
     atomic_store(&conn->is_stopping, true);
     wake_owner(conn);
-    pthread_mutex_unlock(&conn->mutex);
 }
 
 enum fs_status nats_conn_close(struct nats_conn *conn, int wait_ms)

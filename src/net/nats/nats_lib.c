@@ -94,13 +94,12 @@ static void destroy_released(void)
 
 void nats_lib_release(void *message)
 {
-    pthread_mutex_lock(&released.mutex);
+    LOCK_SCOPE(&released.mutex);
     released.messages[released.count++] = message;
     released.bytes += (size_t)natsMsg_GetDataLength(message);
     if (released.count == BATCH_MESSAGES || released.bytes >= BATCH_BYTES) {
         destroy_released();
     }
-    pthread_mutex_unlock(&released.mutex);
 }
 
 enum fs_status nats_lib_close(int wait_ms, struct err *err)

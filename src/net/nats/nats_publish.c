@@ -210,14 +210,13 @@ size_t nats_message_headers(const struct nats_message *message, char *room, size
         return status == NATS_NOT_FOUND ? 0 : SIZE_MAX;
     }
     for (int i = 0; i < name_count && status == NATS_OK; i++) {
-        const char **values = NULL;
+        AUTO_FREE const char **values = NULL;
         int value_count = 0;
         status = natsMsgHeader_Values(message->whole, names[i], &values, &value_count);
         for (int k = 0; k < value_count && status == NATS_OK; k++) {
             put_text(room, room_bytes, &used, names[i]);
             put_text(room, room_bytes, &used, values[k] != NULL ? values[k] : "");
         }
-        free((void *)values);
     }
     free((void *)names);
     return status == NATS_OK ? used : SIZE_MAX;

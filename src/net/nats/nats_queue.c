@@ -19,6 +19,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "nats_client_impl.h"
 
 #define HEADERS_BYTES 4096 /* longer headers are read twice */
@@ -224,7 +225,7 @@ static int64_t collect_ended(struct nats_queue *queue, int64_t now_ns)
 
 enum fs_status nats_queue_next(struct nats_queue *queue, int64_t until_ns, struct nats_event **out)
 {
-    pthread_mutex_lock(&queue->client->mutex);
+    LOCK_SCOPE(&queue->client->mutex);
     while (queue->first == NULL && !queue->is_broken && queue->denied_subject[0] == '\0') {
         int64_t now_ns = clock_mono_ns();
         int64_t wake_ns = collect_ended(queue, now_ns);
@@ -235,18 +236,20 @@ enum fs_status nats_queue_next(struct nats_queue *queue, int64_t until_ns, struc
         const struct timespec wake = {(time_t)(wake_ns / NS_PER_S), (long)(wake_ns % NS_PER_S)};
         (void)pthread_cond_timedwait(&queue->changed, &queue->client->mutex, &wake);
     }
-    enum fs_status status = queue->is_broken                   ? ST_IO
-                            : queue->first != NULL             ? ST_OK
-                            : queue->denied_subject[0] != '\0' ? ST_REFUSED
-                                                               : ST_TIMEOUT;
-    if (status == ST_OK) {
-        *out = queue->first;
-        queue->first = queue->first->next;
-        queue->last = queue->first != NULL ? queue->last : NULL;
-        queue->event_count--;
+    if (queue->is_broken) {
+        return ST_IO;
     }
-    pthread_mutex_unlock(&queue->client->mutex);
-    return status;
+    if (queue->first == NULL) {
+        if (queue->denied_subject[0] == '\0') {
+            return ST_TIMEOUT;
+        }
+        return ST_REFUSED;
+    }
+    *out = queue->first;
+    queue->first = queue->first->next;
+    queue->last = queue->first != NULL ? queue->last : NULL;
+    queue->event_count--;
+    return ST_OK;
 }
 
 const char *nats_queue_denied_subject(const struct nats_queue *queue)
@@ -256,13 +259,12 @@ const char *nats_queue_denied_subject(const struct nats_queue *queue)
 
 size_t nats_queue_pending(const struct nats_queue *queue)
 {
-    pthread_mutex_lock(&queue->client->mutex);
+    LOCK_SCOPE(&queue->client->mutex);
     size_t count = queue->event_count;
     for (const struct request_entry *entry = TAILQ_FIRST(&queue->requests); entry != NULL;
          entry = TAILQ_NEXT(entry, of_queue)) {
         count++;
     }
-    pthread_mutex_unlock(&queue->client->mutex);
     return count;
 }
 
@@ -290,9 +292,8 @@ enum fs_status nats_queue_publish(struct nats_queue *queue, const struct nats_ou
 
 void nats_queue_watch_links(struct nats_queue *queue)
 {
-    pthread_mutex_lock(&queue->client->mutex);
+    LOCK_SCOPE(&queue->client->mutex);
     queue->watches_links = true;
-    pthread_mutex_unlock(&queue->client->mutex);
 }
 
 static struct nats_queue *open_queue(struct nats_client *client, struct nats_link *link,
@@ -305,12 +306,11 @@ static struct nats_queue *open_queue(struct nats_client *client, struct nats_lin
     *queue = (struct nats_queue){.client = client, .link = link, .stream = *stream};
     TAILQ_INIT(&queue->requests);
     (void)system_condition_init(&queue->changed);
-    pthread_mutex_lock(&client->mutex);
+    LOCK_SCOPE(&client->mutex);
     queue->is_broken = link != NULL && link->status.state != CONN_UP;
     queue->first_id = client->last_id + 1;
     client->last_id += stream->numbers;
     LIST_INSERT_HEAD(&client->queues, queue, list);
-    pthread_mutex_unlock(&client->mutex);
     return queue;
 }
 

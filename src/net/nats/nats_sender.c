@@ -109,7 +109,7 @@ static void replace_worker(void)
 
 static void *run_watchdog(void *context)
 {
-    pthread_mutex_lock(&sender.mutex);
+    LOCK_SCOPE(&sender.mutex);
     while (is_mine(&sender.watchdog)) {
         sender.is_watching = sender.first != NULL;
         if (!sender.is_watching) {
@@ -123,7 +123,6 @@ static void *run_watchdog(void *context)
             replace_worker();
         }
     }
-    pthread_mutex_unlock(&sender.mutex);
     return context;
 }
 
@@ -133,33 +132,30 @@ enum fs_status sender_retain(struct err *err)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     pthread_once(&once, init_conditions);
-    pthread_mutex_lock(&sender.mutex);
+    LOCK_SCOPE(&sender.mutex);
     enum fs_status status =
         sender.users > 0 ? ST_OK : fill_role(&sender.watchdog, run_watchdog, err);
     sender.users += status == ST_OK ? 1 : 0;
     pthread_cond_broadcast(&sender.counted);
-    pthread_mutex_unlock(&sender.mutex);
     return status;
 }
 
 void sender_release(void)
 {
-    pthread_mutex_lock(&sender.mutex);
+    LOCK_SCOPE(&sender.mutex);
     if (--sender.users == 0) {
         vacate_role(&sender.watchdog);
         sender.is_watching = false;
         replace_worker();
     }
-    pthread_mutex_unlock(&sender.mutex);
 }
 
 void sender_await_end(void)
 {
-    pthread_mutex_lock(&sender.mutex);
+    LOCK_SCOPE(&sender.mutex);
     while (sender.users == 0 && sender.workers > 0) {
         pthread_cond_wait(&sender.counted, &sender.mutex);
     }
-    pthread_mutex_unlock(&sender.mutex);
 }
 
 void sender_submit(struct sender_task *task)
@@ -185,9 +181,8 @@ void sender_submit(struct sender_task *task)
 
 void sender_will_block(void)
 {
-    pthread_mutex_lock(&sender.mutex);
+    LOCK_SCOPE(&sender.mutex);
     if (is_mine(&sender.worker)) {
         replace_worker();
     }
-    pthread_mutex_unlock(&sender.mutex);
 }

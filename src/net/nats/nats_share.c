@@ -14,6 +14,7 @@
 #include <sys/queue.h>
 
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 
 #define MEMBERS 8        /* that may ever join one connection; the next one opens another */
 #define GATHERING_MOST 8 /* connections; with more, each has too few probes to be worth a thread */
@@ -202,15 +203,13 @@ static void add_member(struct nats_share *share, struct nats_link *link,
 enum fs_status nats_share_join(struct nats_link *link, const struct nats_endpoint *endpoint,
                                const struct nats_conn_options *options, struct err *err)
 {
-    pthread_mutex_lock(&registry_mutex);
+    LOCK_SCOPE(&registry_mutex);
     struct nats_share *share = find_share(endpoint);
-    enum fs_status status =
-        share != NULL ? ST_OK : open_share(&share, link, endpoint, *options, err);
-    if (status == ST_OK) {
-        add_member(share, link, &options->handler);
+    if (share == NULL) {
+        TRY(open_share(&share, link, endpoint, *options, err));
     }
-    pthread_mutex_unlock(&registry_mutex);
-    return status;
+    add_member(share, link, &options->handler);
+    return ST_OK;
 }
 
 void nats_share_stop(struct nats_link *link)
