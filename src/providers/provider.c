@@ -112,20 +112,18 @@ enum fs_status provider_open_driver(struct provider **out, const struct provider
                          "provider %s: type %s does not support `endpoints` or `routing_controls`",
                          options->name, driver->traits.type);
     }
-    if (status == ST_OK && options->switch_count > 0 && !driver->traits.has_switches) {
-        status = err_set(err, ST_INVALID, "provider %s: type %s does not support `switches`",
-                         options->name, driver->traits.type);
+    TRY(status);
+    if (options->switch_count > 0 && !driver->traits.has_switches) {
+        return err_set(err, ST_INVALID, "provider %s: type %s does not support `switches`",
+                       options->name, driver->traits.type);
     }
     struct provider_options filled = *options;
-    if (status == ST_OK && driver->set_defaults != NULL) {
-        status = driver->set_defaults(&filled, err);
-    }
-    if (status != ST_OK) {
-        return status;
+    if (driver->set_defaults != NULL) {
+        TRY(driver->set_defaults(&filled, err));
     }
     struct provider *provider = calloc(1, sizeof(*provider));
     if (provider == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     provider->driver = driver;
     provider->mono_end_ns = INT64_MAX;
@@ -133,7 +131,7 @@ enum fs_status provider_open_driver(struct provider **out, const struct provider
     provider->options = filled;
     if (!copy_options(&provider->options)) {
         provider_close(provider);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     *out = provider;
     return ST_OK;
@@ -236,11 +234,8 @@ enum fs_status provider_fetch(const struct provider *provider, const struct prov
         return err_set(err, ST_NOT_FOUND, "provider %s: no %s is configured",
                        provider->options.name, what);
     }
-    enum fs_status status = secret->fetch(secret->context, out, err);
-    if (status == ST_OK && out->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
-    }
-    return status;
+    TRY(secret->fetch(secret->context, out, err));
+    return strbuf_check(out, err);
 }
 
 void provider_credentials_wipe(struct provider_credentials *credentials)
@@ -338,13 +333,11 @@ static enum fs_status read_with_backoff(struct provider *provider,
     last_ns = last_ns < mono_end_ns ? last_ns : mono_end_ns;
     for (unsigned attempt = 0;; attempt++) {
         struct err why = {0};
-        enum fs_status status = await_backoff(provider, last_ns, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(await_backoff(provider, last_ns, err));
         begin_call(provider, mono_end_ns);
         provider->deadline = deadline;
-        status = provider->driver->read(provider, wanted->sets, wanted->count, out, &why);
+        enum fs_status status =
+            provider->driver->read(provider, wanted->sets, wanted->count, out, &why);
         bool is_throttled = status != ST_OK && start_backoff(provider, attempt);
         end_call(provider);
         if (!is_throttled) {
@@ -376,17 +369,12 @@ enum fs_status provider_read_within(struct provider *provider,
     struct provider_sets clean;
     *out = (struct provider_sets){0};
     for (size_t i = 0; i < count; i++) {
-        enum fs_status status = check_type(&wanted[i], err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(check_type(&wanted[i], err));
     }
     draft_begin(&draft, wanted, count);
-    enum fs_status status = draft_end(&draft, &clean, err);
-    if (status == ST_OK) {
-        status = read_with_backoff(provider, deadline, &clean, out, err);
-        provider_sets_free(&clean);
-    }
+    TRY(draft_end(&draft, &clean, err));
+    enum fs_status status = read_with_backoff(provider, deadline, &clean, out, err);
+    provider_sets_free(&clean);
     return status;
 }
 
@@ -408,15 +396,13 @@ struct clean_changes {
 
 static enum fs_status check_values(const struct record_set *set, bool has_aliases, struct err *err)
 {
-    struct strbuf value;
     bool is_fine = true;
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(value);
     for (size_t i = 0; i < set->value_count && is_fine; i++) {
         is_fine = (provider_put_value(&value, set->type, set->values[i], strlen(set->values[i])) ||
                    (has_aliases && alias_is(set->values[i]))) &&
                   text_is_clean(set->values[i], strlen(set->values[i]));
     }
-    strbuf_destroy(&value);
     return is_fine ? ST_OK
                    : err_set(err, ST_INVALID, "%s: the value is not valid for type %s", set->name,
                              set->type);
@@ -427,10 +413,7 @@ static enum fs_status check_change(const struct provider_traits *traits,
                                    const struct record_change *change, struct err *err)
 {
     const struct record_set *after = &change->after;
-    enum fs_status status = check_type(after, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(check_type(after, err));
     if (strcasecmp(change->before.type, after->type) != 0) {
         return err_set(err, ST_INVALID, "%s: the change would alter the record's type",
                        after->name);
@@ -520,27 +503,23 @@ static enum fs_status clean_changes(const struct provider *provider,
         return err_set(err, ST_INVALID, "no record needs a change");
     }
     for (size_t i = 0; i < count; i++) {
-        enum fs_status status = check_change(provider_traits(provider), &changes[i], err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(check_change(provider_traits(provider), &changes[i], err));
     }
-    struct record_set *names = calloc(2 * count, sizeof(*names));
+    AUTO_FREE struct record_set *names = calloc(2 * count, sizeof(*names));
     struct record_change *rows = calloc(count, sizeof(*rows));
     clean->changes = rows;
     if (names == NULL || rows == NULL) {
-        free(names);
         free_changes(clean);
-        (void)err_set(err, ST_NO_MEMORY, "out of memory");
-        return ST_NO_MEMORY;
+        return err_no_memory(err);
     }
     enum fs_status status = clean_sets(changes, count, names, &clean->sets, err);
-    free(names);
     for (size_t i = 0; status == ST_OK && i < count; i++) {
         rows[i].before = clean->sets.sets[2 * i];
         rows[i].after = clean->sets.sets[2 * i + 1];
     }
-    status = status == ST_OK ? check_names(clean, count, err) : status;
+    if (status == ST_OK) {
+        status = check_names(clean, count, err);
+    }
     if (status != ST_OK) {
         free_changes(clean);
     }
@@ -551,11 +530,9 @@ enum fs_status provider_print(const struct provider *provider, const struct reco
                               size_t count, const char *note, struct strbuf *out, struct err *err)
 {
     struct clean_changes clean;
-    enum fs_status status = clean_changes(provider, changes, count, &clean, err);
-    if (status == ST_OK) {
-        status = provider->driver->print(provider, clean.changes, count, note, out, err);
-        free_changes(&clean);
-    }
+    TRY(clean_changes(provider, changes, count, &clean, err));
+    enum fs_status status = provider->driver->print(provider, clean.changes, count, note, out, err);
+    free_changes(&clean);
     return status;
 }
 
@@ -574,15 +551,13 @@ enum fs_status provider_write(struct provider *provider, const struct record_cha
 {
     struct clean_changes clean;
     *reply = (struct provider_reply){.outcome = PROVIDER_REFUSED, .is_unsent = true};
-    enum fs_status status = clean_changes(provider, changes, count, &clean, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(clean_changes(provider, changes, count, &clean, err));
     struct err why = {0};
     begin_call(provider, INT64_MAX);
     provider->keeps_key = provider->driver->traits.cas == CAS_READ;
     strbuf_init(&provider->key, alloc_wiped());
-    status = provider->driver->write(provider, clean.changes, count, note, reply, &why);
+    enum fs_status status =
+        provider->driver->write(provider, clean.changes, count, note, reply, &why);
     strbuf_destroy(&provider->key);
     provider->keeps_key = false;
     end_call(provider);

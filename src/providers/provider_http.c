@@ -60,12 +60,12 @@ enum fs_status provider_call(const struct provider *provider, struct http_call_r
     for (*attempts = 1;; ++*attempts) {
         int64_t begin_ns = clock_mono_ns();
         request.timeout_ns = provider_left_ns(provider, timeout_ns);
-        enum fs_status status = http_call(&request, answer, err);
+        TRY(http_call(&request, answer, err));
         timeouts += clock_mono_ns() - begin_ns > timeout_ns / 2 ? 1 : 0;
-        if (status != ST_OK || !retry->is_allowed || !provider_is_transient(answer, retry) ||
+        if (!retry->is_allowed || !provider_is_transient(answer, retry) ||
             timeouts == TIMEOUTS_MOST ||
             !provider_await_retry(provider, *attempts, requested_wait_ns(answer))) {
-            return status;
+            return ST_OK;
         }
     }
 }
@@ -114,8 +114,9 @@ static enum fs_status send_request(struct provider *provider,
                        "the response is larger than the limit of %zu MiB for all pages together",
                        ANSWERS_MOST_BYTES >> 20);
     }
-    provider->taken_bytes += status == ST_OK && is_read ? answer->body.length : 0;
-    return status;
+    TRY(status);
+    provider->taken_bytes += is_read ? answer->body.length : 0;
+    return ST_OK;
 }
 
 static enum fs_status fetch_key(struct provider *provider, struct strbuf *out, struct err *err)
@@ -124,11 +125,11 @@ static enum fs_status fetch_key(struct provider *provider, struct strbuf *out, s
         strbuf_put(out, provider->key.text);
         return ST_OK;
     }
-    enum fs_status status = provider_fetch(provider, &provider->options.key, "key", out, err);
-    if (provider->keeps_key && status == ST_OK) {
+    TRY(provider_fetch(provider, &provider->options.key, "key", out, err));
+    if (provider->keeps_key) {
         strbuf_put(&provider->key, out->text);
     }
-    return status;
+    return ST_OK;
 }
 
 static int64_t retry_of(const struct http_call_answer *answer);
@@ -136,10 +137,8 @@ static int64_t retry_of(const struct http_call_answer *answer);
 enum fs_status provider_request(struct provider *provider, const struct provider_request *request,
                                 struct http_call_answer *answer, struct err *err)
 {
-    struct strbuf key;
-    struct strbuf value;
-    strbuf_init(&key, alloc_wiped());
-    strbuf_init(&value, alloc_wiped());
+    SECRET_BUF(key);
+    SECRET_BUF(value);
     enum fs_status status = provider_pause(provider, err);
     if (status == ST_OK && request->key_header != NULL) {
         status = fetch_key(provider, &key, err);
@@ -147,7 +146,7 @@ enum fs_status provider_request(struct provider *provider, const struct provider
         strbuf_put_parts(&value, parts);
     }
     if (status == ST_OK && value.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        status = err_no_memory(err);
     }
     if (status == ST_OK) {
         status = send_request(provider, request, &value, answer, err);
@@ -155,8 +154,6 @@ enum fs_status provider_request(struct provider *provider, const struct provider
     bool is_throttled =
         status == ST_OK && answer->outcome == HTTP_ANSWERED && answer->status == 429;
     provider->retry_ns = is_throttled ? retry_of(answer) : 0;
-    strbuf_destroy(&key);
-    strbuf_destroy(&value);
     return status;
 }
 

@@ -84,8 +84,7 @@ void draft_begin_changes(struct set_draft *draft, const struct record_change *ch
 size_t draft_find(const struct set_draft *draft, const char *name, const char *type)
 {
     size_t found = DRAFT_NONE;
-    struct strbuf wanted;
-    strbuf_init(&wanted, alloc_heap());
+    TEXT_BUF(wanted);
     provider_put_name(&wanted, name);
     for (size_t i = 0; i < draft->count && found == DRAFT_NONE; i++) {
         if (strcmp(draft->texts.text + draft->sets[i].name, wanted.text) == 0 &&
@@ -93,7 +92,6 @@ size_t draft_find(const struct set_draft *draft, const char *name, const char *t
             found = i;
         }
     }
-    strbuf_destroy(&wanted);
     return found;
 }
 
@@ -166,7 +164,7 @@ enum fs_status draft_end(struct set_draft *draft, struct provider_sets *out, str
         draft->has_failed || draft->texts.has_failed ? NULL : calloc(1, bytes + 1);
     if (sets == NULL) {
         draft_drop(draft);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     const char **list = (const char **)(void *)(sets + draft->count);
     for (size_t i = 0; i < draft->count; i++) {

@@ -23,29 +23,26 @@ static enum fs_status check_options(const struct provider_options *options, stru
         return err_set(err, ST_INVALID, "provider %s: arc takes `endpoints` instead of `url`",
                        options->name);
     }
-    enum fs_status status = arc_check_setup(options->name, options->arc, err);
-    return status == ST_OK ? aws_check_options(options, err) : status;
+    TRY(arc_check_setup(options->name, options->arc, err));
+    return aws_check_options(options, err);
 }
 
 static enum fs_status read_sets(struct provider *provider, const struct record_set *wanted,
                                 size_t count, struct provider_sets *out, struct err *err)
 {
     uint32_t states = 0;
-    enum fs_status status = arc_read_states(provider, &states, err);
-    return status == ST_OK ? arc_sets_of(provider->options.arc, states, wanted, count, out, err)
-                           : status;
+    TRY(arc_read_states(provider, &states, err));
+    return arc_sets_of(provider->options.arc, states, wanted, count, out, err);
 }
 
 /* The body of the request that restores the present states. */
 static enum fs_status snapshot(struct provider *provider, struct strbuf *out, struct err *err)
 {
     uint32_t states = 0;
-    enum fs_status status = arc_read_states(provider, &states, err);
-    if (status == ST_OK) {
-        arc_put_update(out, provider->options.arc, states);
-        strbuf_put_char(out, '\n');
-    }
-    return status;
+    TRY(arc_read_states(provider, &states, err));
+    arc_put_update(out, provider->options.arc, states);
+    strbuf_put_char(out, '\n');
+    return ST_OK;
 }
 
 static enum fs_status print(const struct provider *provider, const struct record_change *changes,
@@ -55,15 +52,13 @@ static enum fs_status print(const struct provider *provider, const struct record
     uint32_t before = 0;
     uint32_t after = 0;
     (void)note; /* ARC has no field for it */
-    enum fs_status status = arc_states_of(setup, changes, count, &before, &after, err);
-    if (status == ST_OK) {
-        strbuf_put(out, "POST " ARC_TARGET ARC_UPDATE " to the first endpoint that responds; now ");
-        arc_put_states(out, setup, before);
-        strbuf_put_char(out, '\n');
-        arc_put_update(out, setup, after);
-        strbuf_put_char(out, '\n');
-    }
-    return status;
+    TRY(arc_states_of(setup, changes, count, &before, &after, err));
+    strbuf_put(out, "POST " ARC_TARGET ARC_UPDATE " to the first endpoint that responds; now ");
+    arc_put_states(out, setup, before);
+    strbuf_put_char(out, '\n');
+    arc_put_update(out, setup, after);
+    strbuf_put_char(out, '\n');
+    return ST_OK;
 }
 
 /* One change, across the endpoints that it is sent to. */
@@ -77,12 +72,10 @@ struct update {
 
 static void report_stale(const struct arc_setup *setup, uint32_t states, struct arc_errors *errors)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_put(&text, "the routing controls are now ");
     arc_put_states(&text, setup, states);
     arc_errors_add(errors, NULL, text.text, true);
-    strbuf_destroy(&text);
 }
 
 /* Compare, and write at the current endpoint. Returns true if another endpoint is worth a try. */
@@ -134,47 +127,38 @@ static void update_anywhere(struct provider *provider, struct update *update,
 }
 
 static enum fs_status write_sets(struct provider *provider, const struct record_change *changes,
-                                 size_t count, const char *note, struct provider_reply *reply,
+                                 size_t count, const char *, struct provider_reply *reply,
                                  struct err *err)
 {
     const struct arc_setup *setup = provider->options.arc;
-    struct strbuf body;
     struct update update = {.body = NULL};
-    (void)note;
-    enum fs_status status =
-        arc_states_of(setup, changes, count, &update.before, &update.after, err);
-    if (status != ST_OK) {
-        return status;
-    }
-    strbuf_init(&body, alloc_heap());
+    TRY(arc_states_of(setup, changes, count, &update.before, &update.after, err));
+    TEXT_BUF(body);
     arc_put_update(&body, setup, update.after);
     update.body = body.text;
     if (body.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     } else {
         update_anywhere(provider, &update, reply);
     }
-    strbuf_destroy(&body);
-    return status;
+    return ST_OK;
 }
 
 static void warn_offline(struct provider *provider, const struct record_change *changes,
                          size_t count, struct record_warning *out)
 {
     for (size_t i = 0; i < count; i++) {
-        struct strbuf states;
         uint32_t before = 0;
         uint32_t after = 0;
         if (arc_states_of(provider->options.arc, &changes[i], 1, &before, &after, NULL) != ST_OK) {
             continue;
         }
-        strbuf_init(&states, alloc_heap());
+        TEXT_BUF(states);
         arc_put_states(&states, provider->options.arc, before);
         (void)snprintf(out[i].text, sizeof(out[i].text),
                        "routing controls %.80s; their safety rules and the record's health checks "
                        "are not read",
                        states.text);
-        strbuf_destroy(&states);
     }
 }
 
@@ -182,13 +166,10 @@ static void warn_offline(struct provider *provider, const struct record_change *
  * An update that repeats the present states is not harmless: it would undo a flip that happens at the same moment. A mistyped
  * endpoint can be found, though, which otherwise shows only when the others fail.
  */
-static enum provider_access check_access(struct provider *provider,
-                                         const struct record_change *changes, size_t count,
-                                         char text[ERR_TEXT_BYTES])
+static enum provider_access check_access(struct provider *provider, const struct record_change *,
+                                         size_t, char text[ERR_TEXT_BYTES])
 {
     struct err why = {0};
-    (void)changes;
-    (void)count;
     size_t answering = arc_count_endpoints(provider, &why);
     (void)snprintf(text, ERR_TEXT_BYTES,
                    "ARC has no harmless way to test an update or its safety rules; %zu of %zu "

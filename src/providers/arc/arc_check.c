@@ -139,10 +139,10 @@ enum fs_status arc_check_setup(const char *provider, const struct arc_setup *set
                        "`region` and `arn`",
                        provider, ARC_CONTROLS_MOST);
     }
-    enum fs_status status = check_endpoints(provider, setup, err);
-    status = status == ST_OK ? check_controls(provider, setup, err) : status;
-    for (size_t i = 0; status == ST_OK && i < setup->target_count; i++) {
-        status = check_target(provider, setup, &setup->targets[i], err);
+    TRY(check_endpoints(provider, setup, err));
+    TRY(check_controls(provider, setup, err));
+    for (size_t i = 0; i < setup->target_count; i++) {
+        TRY(check_target(provider, setup, &setup->targets[i], err));
     }
-    return status;
+    return ST_OK;
 }

@@ -23,8 +23,7 @@ void arc_errors_print(const struct arc_errors *errors, const char *prefix, char 
 {
     size_t count = errors->count < ARC_ERRORS_MOST ? errors->count : ARC_ERRORS_MOST;
     const char *last = NULL;
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (size_t i = 0; i < 2 * count; i++) {
         const struct arc_error *row = &errors->rows[i < count ? i : i - count];
         if (row->is_refusal == (i < count)) {
@@ -40,5 +39,4 @@ void arc_errors_print(const struct arc_errors *errors, const char *prefix, char 
         strbuf_printf(&text, "; and %zu more", errors->count - count);
     }
     text_copy(out, ERR_TEXT_BYTES, text.text);
-    strbuf_destroy(&text);
 }

@@ -90,7 +90,7 @@ static void skip_endpoint(struct provider *provider, const struct exchange *exch
 static enum fs_status post(struct provider *provider, const char *body, int64_t read_ns,
                            struct exchange *out, struct err *err)
 {
-    struct http_call_answer http = {.status = 0};
+    AUTO(http_call_end) struct http_call_answer http = {.status = 0};
     const struct aws_request request = {.service = "route53-recovery-cluster",
                                         .region = current_endpoint(provider)->aws_region,
                                         .method = "POST",
@@ -102,12 +102,9 @@ static enum fs_status post(struct provider *provider, const char *body, int64_t 
                                         .timeout_ns = read_ns,
                                         .is_read = read_ns > 0};
     *out = (struct exchange){.reply = {.outcome = PROVIDER_REFUSED, .is_unsent = true}};
-    enum fs_status status = aws_send(provider, &request, &http, err);
-    if (status == ST_OK) {
-        evaluate_response(&http, out);
-    }
-    http_call_end(&http);
-    return status;
+    TRY(aws_send(provider, &request, &http, err));
+    evaluate_response(&http, out);
+    return ST_OK;
 }
 
 /* ---- reading ---- */
@@ -171,10 +168,7 @@ static enum fs_status read_round(struct provider *provider, uint32_t *out, bool 
         bool is_read = true;
         *out = 0;
         for (size_t i = 0; is_read && i < setup->control_count; i++) {
-            enum fs_status status = read_control(provider, i, read_ns, out, &exchange, err);
-            if (status != ST_OK) {
-                return status;
-            }
+            TRY(read_control(provider, i, read_ns, out, &exchange, err));
             is_read = exchange.reply.outcome == PROVIDER_OK;
         }
         if (is_read) {
@@ -237,8 +231,9 @@ enum fs_status arc_update(struct provider *provider, const char *body, struct pr
     struct exchange exchange;
     enum fs_status status = post(provider, body, 0, &exchange, err);
     *reply = exchange.reply;
-    if (status == ST_OK && reply->outcome != PROVIDER_OK) {
+    TRY(status);
+    if (reply->outcome != PROVIDER_OK) {
         skip_endpoint(provider, &exchange, errors);
     }
-    return status;
+    return ST_OK;
 }

@@ -54,13 +54,12 @@ enum fs_status arc_sets_of(const struct arc_setup *setup, uint32_t states,
                            struct err *err)
 {
     struct set_draft draft;
-    struct strbuf detail;
     for (size_t i = 0; i < count; i++) {
         if (target_of(setup, &wanted[i], 0) == NULL) {
             return fail_without_targets(&wanted[i], ST_NOT_FOUND, err);
         }
     }
-    strbuf_init(&detail, alloc_heap());
+    TEXT_BUF(detail);
     put_detail(&detail, setup, states);
     const struct record_set about = {
         .ttl_s = -1, .how = HOW_ROUTING_CONTROL, .detail = detail.text};
@@ -78,7 +77,6 @@ enum fs_status arc_sets_of(const struct arc_setup *setup, uint32_t states,
         }
     }
     draft.has_failed = draft.has_failed || detail.has_failed;
-    strbuf_destroy(&detail);
     return draft_end(&draft, out, err);
 }
 
@@ -117,11 +115,8 @@ enum fs_status arc_states_of(const struct arc_setup *setup, const struct record_
     for (size_t i = 0; i < count; i++) {
         uint32_t from = 0;
         uint32_t to = 0;
-        enum fs_status status = states_of_set(setup, &changes[i].before, &from, err);
-        status = status == ST_OK ? states_of_set(setup, &changes[i].after, &to, err) : status;
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(states_of_set(setup, &changes[i].before, &from, err));
+        TRY(states_of_set(setup, &changes[i].after, &to, err));
         if (to == 0) {
             return err_set(err, ST_INVALID, "%s: the change would turn every routing control Off",
                            changes[i].after.name);

@@ -71,19 +71,14 @@ static enum fs_status read_pools(struct provider *provider, struct read_ctx *rea
                                  struct provider_reply *reply, struct err *err)
 {
     char path[128];
-    enum fs_status status = ST_OK;
     if (read_ctx->pools.length > 0) {
         return ST_OK;
     }
     if (read_ctx->zone.account[0] == '\0') {
-        status = cloudflare_find_zone(provider, true, &read_ctx->zone, reply, err);
+        TRY(cloudflare_find_zone(provider, true, &read_ctx->zone, reply, err));
     }
-    if (status == ST_OK) {
-        (void)snprintf(path, sizeof(path), "/accounts/%s/load_balancers/pools",
-                       read_ctx->zone.account);
-        status = cloudflare_list(provider, path, &read_ctx->pools, reply, err);
-    }
-    return status;
+    (void)snprintf(path, sizeof(path), "/accounts/%s/load_balancers/pools", read_ctx->zone.account);
+    return cloudflare_list(provider, path, &read_ctx->pools, reply, err);
 }
 
 /* Percent-encode a name for a query string. */
@@ -103,21 +98,18 @@ static enum fs_status read_records(struct provider *provider, struct read_ctx *r
                                    const struct record_set *wanted, size_t count,
                                    struct provider_reply *reply, struct err *err)
 {
-    struct strbuf path;
     if (read_ctx->is_zone_read) {
         return ST_OK;
     }
     read_ctx->is_zone_read = count > SINGLE_READS_MOST;
-    strbuf_init(&path, alloc_heap());
+    TEXT_BUF(path);
     strbuf_put_parts(
         &path, (const char *const[]){"/zones/", read_ctx->zone.id, "/dns_records?" PAGE, NULL});
     if (!read_ctx->is_zone_read) {
         strbuf_put(&path, "&name.exact="); /* of all types: any of them can make the name proxied */
         put_query(&path, wanted->name, strlen(wanted->name) - 1);
     }
-    enum fs_status status = cloudflare_list(provider, path.text, &read_ctx->records, reply, err);
-    strbuf_destroy(&path);
-    return status;
+    return cloudflare_list(provider, path.text, &read_ctx->records, reply, err);
 }
 
 static enum fs_status read_one(struct provider *provider, struct read_ctx *read_ctx,
@@ -126,18 +118,14 @@ static enum fs_status read_one(struct provider *provider, struct read_ctx *read_
 {
     const char *balancer = NULL;
     size_t bytes = 0;
-    enum fs_status status = ST_OK;
     if (cloudflare_find_balancer(&read_ctx->balancers, wanted->name, &balancer, &bytes)) {
-        status = read_pools(provider, read_ctx, reply, err);
-        return status != ST_OK ? status
-                               : cloudflare_describe_balancer(draft, set, wanted, &read_ctx->zone,
-                                                              json_span(balancer, bytes),
-                                                              &read_ctx->pools, err);
+        TRY(read_pools(provider, read_ctx, reply, err));
+        return cloudflare_describe_balancer(draft, set, wanted, &read_ctx->zone,
+                                            json_span(balancer, bytes), &read_ctx->pools, err);
     }
-    status = read_records(provider, read_ctx, wanted, draft->count, reply, err);
-    return status != ST_OK ? status
-                           : cloudflare_describe_records(draft, set, wanted, &read_ctx->zone,
-                                                         json_span_buf(&read_ctx->records), err);
+    TRY(read_records(provider, read_ctx, wanted, draft->count, reply, err));
+    return cloudflare_describe_records(draft, set, wanted, &read_ctx->zone,
+                                       json_span_buf(&read_ctx->records), err);
 }
 
 static enum fs_status read_all(struct provider *provider, const struct record_set *wanted,
@@ -252,7 +240,7 @@ static bool put_request(struct write_ctx *write_ctx, size_t number, enum fs_stat
                                        &write_ctx->changes[number - 1], err);
     }
     if (write_ctx->path.has_failed || write_ctx->body.has_failed) {
-        *status = err_set(err, ST_NO_MEMORY, "out of memory");
+        *status = err_no_memory(err);
     }
     return *status != ST_OK || write_ctx->body.length > 0;
 }
@@ -274,7 +262,7 @@ static void write_ctx_end(struct write_ctx *write_ctx)
 static enum fs_status print(const struct provider *provider, const struct record_change *changes,
                             size_t count, const char *note, struct strbuf *out, struct err *err)
 {
-    struct write_ctx write_ctx;
+    AUTO(write_ctx_end) struct write_ctx write_ctx = {0};
     const char *zone = provider->options.zone;
     enum fs_status status = ST_OK;
     write_ctx_begin(&write_ctx, changes, count, note,
@@ -286,7 +274,6 @@ static enum fs_status print(const struct provider *provider, const struct record
             strbuf_put_parts(out, (const char *const[]){"\n", write_ctx.body.text, "\n", NULL});
         }
     }
-    write_ctx_end(&write_ctx);
     return status;
 }
 
@@ -362,30 +349,30 @@ static enum fs_status compare_and_write(struct provider *provider, struct read_c
         return ST_OK;
     }
     write_ctx->zone = read_ctx->zone.id;
-    enum fs_status status = write_all(provider, write_ctx, reply, err);
-    if (status == ST_OK && reply->outcome != PROVIDER_REFUSED) {
+    TRY(write_all(provider, write_ctx, reply, err));
+    if (reply->outcome != PROVIDER_REFUSED) {
         cloudflare_name_change(write_ctx->changes, write_ctx->count, reply->change,
                                sizeof(reply->change));
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status write_sets(struct provider *provider, const struct record_change *changes,
                                  size_t count, const char *note, struct provider_reply *reply,
                                  struct err *err)
 {
-    struct read_ctx read_ctx;
-    struct write_ctx write_ctx;
+    AUTO(read_ctx_end) struct read_ctx read_ctx = {0};
+    AUTO(write_ctx_end) struct write_ctx write_ctx = {0};
     struct err cause = {0};
     struct provider_sets now = {0};
-    struct record_set *wanted = calloc(count, sizeof(*wanted));
+    AUTO_FREE struct record_set *wanted = calloc(count, sizeof(*wanted));
     for (size_t i = 0; wanted != NULL && i < count; i++) {
         wanted[i] = changes[i].before;
     }
     read_ctx_begin(&read_ctx);
     write_ctx_begin(&write_ctx, changes, count, note, "");
     enum fs_status status = wanted == NULL
-                                ? err_set(&cause, ST_NO_MEMORY, "out of memory")
+                                ? err_no_memory(&cause)
                                 : read_all(provider, wanted, count, &read_ctx, &now, reply, &cause);
     if (status == ST_OK) {
         status = compare_and_write(provider, &read_ctx, &now, &write_ctx, reply, err);
@@ -396,9 +383,6 @@ static enum fs_status write_sets(struct provider *provider, const struct record_
     } else {
         status = err_set(err, read_status(status), "%s", cause.text);
     }
-    write_ctx_end(&write_ctx);
-    read_ctx_end(&read_ctx);
-    free(wanted);
     return status;
 }
 
@@ -433,10 +417,9 @@ static enum fs_status settle(struct provider *provider, const char *change, stru
     return status;
 }
 
-static void warn_offline(struct provider *provider, const struct record_change *changes,
-                         size_t count, struct record_warning *out)
+static void warn_offline(struct provider *, const struct record_change *changes, size_t count,
+                         struct record_warning *out)
 {
-    (void)provider;
     for (size_t i = 0; i < count; i++) {
         if (cloudflare_is_balancer(&changes[i].before)) {
             cloudflare_warn_balancer(&changes[i], &out[i]);

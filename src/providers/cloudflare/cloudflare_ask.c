@@ -104,10 +104,9 @@ enum fs_status cloudflare_send(struct provider *provider, const char *method, co
                                struct provider_reply *reply, struct err *err)
 {
     static const struct http_header headers[] = {{"Content-Type", "application/json"}};
-    struct http_call_answer answer = {0};
+    AUTO(http_call_end) struct http_call_answer answer = {0};
     struct cloudflare_envelope envelope = {0};
-    struct strbuf url;
-    strbuf_init(&url, alloc_heap());
+    TEXT_BUF(url);
     cloudflare_put_url(provider, path, &url);
     const struct provider_request request = {.method = method,
                                              .url = url.text,
@@ -116,8 +115,8 @@ enum fs_status cloudflare_send(struct provider *provider, const char *method, co
                                              .header_count = 1,
                                              .key_header = "Authorization",
                                              .key_before = "Bearer "};
-    enum fs_status status = url.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                           : provider_request(provider, &request, &answer, err);
+    enum fs_status status =
+        url.has_failed ? err_no_memory(err) : provider_request(provider, &request, &answer, err);
     if (status == ST_OK) {
         charge_quota(provider);
         status = evaluate_response(provider, &answer, &envelope, reply, err);
@@ -128,47 +127,38 @@ enum fs_status cloudflare_send(struct provider *provider, const char *method, co
         strbuf_put_bytes(out, envelope.result, envelope.result_bytes);
     }
     if (status == ST_OK && out != NULL && out->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        status = err_no_memory(err);
     }
     if (info != NULL) {
         *info = (struct cloudflare_info){.pages = envelope.pages, .code = envelope.code};
     }
-    http_call_end(&answer);
-    strbuf_destroy(&url);
     return status;
 }
 
 enum fs_status cloudflare_list(struct provider *provider, const char *path, struct strbuf *out,
                                struct provider_reply *reply, struct err *err)
 {
-    struct strbuf page;
-    struct strbuf where;
     struct cloudflare_info info = {.pages = 1};
-    enum fs_status status = ST_OK;
-    strbuf_init(&page, alloc_heap());
-    strbuf_init(&where, alloc_heap());
+    TEXT_BUF(page);
+    TEXT_BUF(where);
     strbuf_reset(out);
     strbuf_put_char(out, '[');
-    for (uint64_t i = 1; i <= info.pages && i <= PAGES_MOST && status == ST_OK; i++) {
+    for (uint64_t i = 1; i <= info.pages && i <= PAGES_MOST; i++) {
         strbuf_reset(&where);
         strbuf_put(&where, path);
         if (i > 1) {
             strbuf_put(&where, strchr(path, '?') != NULL ? "&page=" : "?page=");
             strbuf_put_u64(&where, i);
         }
-        status = cloudflare_send(provider, "GET", where.text, NULL, &page, &info, reply, err);
-        if (status == ST_OK && !cloudflare_join(out, page.text, page.length)) {
-            status = err_set(err, ST_TIMEOUT, "provider %s: the response is not a list",
-                             provider->options.name);
+        TRY(cloudflare_send(provider, "GET", where.text, NULL, &page, &info, reply, err));
+        if (!cloudflare_join(out, page.text, page.length)) {
+            return err_set(err, ST_TIMEOUT, "provider %s: the response is not a list",
+                           provider->options.name);
         }
-        if (status == ST_OK) {
-            provider_note_progress(provider);
-        }
+        provider_note_progress(provider);
     }
     strbuf_put_char(out, ']');
-    strbuf_destroy(&page);
-    strbuf_destroy(&where);
-    return status;
+    return ST_OK;
 }
 
 bool cloudflare_has_zone_id(const char *zone)
@@ -204,7 +194,6 @@ enum fs_status cloudflare_find_zone(struct provider *provider, bool is_account_n
     const char *zone = provider->options.zone;
     bool is_id = cloudflare_has_zone_id(zone);
     char path[300];
-    struct strbuf answer;
     if (is_id && !is_account_needed) {
         text_copy(out->id, sizeof(out->id), zone);
         return ST_OK;
@@ -213,27 +202,25 @@ enum fs_status cloudflare_find_zone(struct provider *provider, bool is_account_n
     length -= zone[length - 1] == '.';
     (void)snprintf(path, sizeof(path), is_id ? "/zones/%.*s" : "/zones?name=%.*s", (int)length,
                    zone);
-    strbuf_init(&answer, alloc_heap());
-    enum fs_status status = cloudflare_send(provider, "GET", path, NULL, &answer, NULL, reply, err);
-    if (status == ST_OK && !take_zone(&answer, out)) {
-        status = err_set(err, ST_NOT_FOUND, "provider %s: the token has no access to a zone %s",
-                         provider->options.name, zone);
+    TEXT_BUF(answer);
+    TRY(cloudflare_send(provider, "GET", path, NULL, &answer, NULL, reply, err));
+    if (!take_zone(&answer, out)) {
+        return err_set(err, ST_NOT_FOUND, "provider %s: the token has no access to a zone %s",
+                       provider->options.name, zone);
     }
-    strbuf_destroy(&answer);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status cloudflare_read_flattening(struct provider *provider, struct cloudflare_zone *zone,
                                           struct err *err)
 {
     char path[128];
-    struct strbuf settings;
     struct provider_reply reply = {.text = ""};
     struct err why = {0};
     enum fs_status status =
         zone->name[0] != '\0' ? ST_OK : cloudflare_find_zone(provider, true, zone, &reply, &why);
     zone->is_flattening_hidden = status != ST_OK;
-    strbuf_init(&settings, alloc_heap());
+    TEXT_BUF(settings);
     if (status != ST_AGAIN) {
         err_reset(&why);
         (void)snprintf(path, sizeof(path), "/zones/%s/dns_settings", zone->id);
@@ -241,7 +228,6 @@ enum fs_status cloudflare_read_flattening(struct provider *provider, struct clou
     }
     zone->flattens_all = json_is_true(json_span_buf(&settings), "flatten_all_cnames");
     zone->is_flattening_hidden = zone->is_flattening_hidden || status != ST_OK;
-    strbuf_destroy(&settings);
     return status == ST_AGAIN ? err_set(err, status, "%s", why.text) : ST_OK;
 }
 

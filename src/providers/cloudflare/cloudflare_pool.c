@@ -40,15 +40,13 @@ bool cloudflare_find_balancer(const struct strbuf *list, const char *name, const
     bool is_found = false;
     for (struct json_list each = json_list(json_span_buf(list), "");
          !is_found && json_list_object(&each);) {
-        struct strbuf text;
-        strbuf_init(&text, alloc_heap());
+        TEXT_BUF(text);
         if (json_get_text(each.item, "name", own, sizeof(own))) {
             provider_put_name(&text, own);
         }
         is_found = strcmp(text.text, name) == 0 && !is_disabled(each.item);
         *balancer = each.item.text;
         *bytes = each.item.length;
-        strbuf_destroy(&text);
     }
     return is_found;
 }
@@ -136,13 +134,11 @@ static bool put_address(struct strbuf *out, const char *type, const char *addres
 {
     size_t length = strlen(address);
     bool is_other = false;
-    struct strbuf other;
-    strbuf_init(&other, alloc_heap());
+    TEXT_BUF(other);
     if (strcmp(type, "CNAME") != 0) {
         const char *family = strcmp(type, "A") == 0 ? "AAAA" : "A";
         is_other = provider_put_value(&other, family, address, length);
     }
-    strbuf_destroy(&other);
     if (!is_other) {
         (void)provider_put_value(out, type, address, length);
     }
@@ -155,8 +151,7 @@ static void put_pool(struct json_out *json, struct json_span pool, const char *i
     char address[260];
     size_t count = 0;
     for (struct json_list origins = json_list(pool, "origins"); json_list_object(&origins);) {
-        struct strbuf value;
-        strbuf_init(&value, alloc_heap());
+        TEXT_BUF(value);
         if (!is_disabled(origins.item) &&
             json_get_text(origins.item, "address", address, sizeof(address)) &&
             put_address(&value, type, address)) {
@@ -165,7 +160,6 @@ static void put_pool(struct json_out *json, struct json_span pool, const char *i
             }
             json_text(json, NULL, value.text);
         }
-        strbuf_destroy(&value);
     }
     if (count > 0) {
         json_close(json, ']');
@@ -223,21 +217,20 @@ enum fs_status cloudflare_describe_balancer(struct set_draft *draft, size_t set,
 {
     static const char *const members[] = {"id", "modified_on", "default_pools", "fallback_pool",
                                           NULL};
-    struct strbuf detail, status;
     uint64_t ttl_s = json_u64(balancer, "ttl");
     const char *steering = steering_of(balancer);
     if (steering != NULL) {
         return err_set(err, ST_UNSUPPORTED, "%s: farshore cannot change this load balancer: %s",
                        wanted->name, steering);
     }
-    strbuf_init(&detail, alloc_heap());
+    TEXT_BUF(detail);
     struct json_out json = json_out_object(&detail);
     json_open(&json, "balancer", '{');
     cloudflare_put_members(&json, balancer, members);
     json_close(&json, '}');
     put_pools(&json, pools, wanted->type, balancer);
     json_close(&json, '}');
-    strbuf_init(&status, alloc_heap());
+    TEXT_BUF(status);
     json = json_out_object(&status);
     put_troubles(&json, pools, balancer);
     json_bool(&json, "has_affinity",
@@ -260,8 +253,6 @@ enum fs_status cloudflare_describe_balancer(struct set_draft *draft, size_t set,
                              .is_proxied = is_proxied,
                              .is_flattened = is_flattened});
     draft->has_failed = draft->has_failed || detail.has_failed || status.has_failed;
-    strbuf_destroy(&detail);
-    strbuf_destroy(&status);
     return ST_OK;
 }
 
@@ -512,12 +503,11 @@ static enum fs_status check_balancer_traffic(struct json_span balancer, const st
 enum fs_status cloudflare_check_traffic(const char *change, const struct strbuf *balancers,
                                         const struct strbuf *pools, struct err *err)
 {
-    enum fs_status status = ST_OK;
     for (struct json_list list = json_list(json_span_buf(balancers), "");
-         status == ST_OK && json_list_object(&list);) {
+         json_list_object(&list);) {
         if (!is_disabled(list.item) && is_of_change(change, list.item)) {
-            status = check_balancer_traffic(list.item, pools, err);
+            TRY(check_balancer_traffic(list.item, pools, err));
         }
     }
-    return status;
+    return ST_OK;
 }

@@ -33,12 +33,9 @@ struct records {
 
 static bool is_value(const struct cloudflare_record *record, const char *value)
 {
-    struct strbuf own;
-    strbuf_init(&own, alloc_heap());
+    TEXT_BUF(own);
     (void)provider_put_value(&own, record->type, record->content, strlen(record->content));
-    bool is_it = strcmp(own.text, value) == 0;
-    strbuf_destroy(&own);
-    return is_it;
+    return strcmp(own.text, value) == 0;
 }
 
 static bool is_wanted(const struct cloudflare_record *record, const struct record_set *set)
@@ -96,10 +93,9 @@ static void describe_set(struct set_draft *draft, size_t set, const struct cloud
                          const struct records *found, bool is_proxied)
 {
     char note[ERR_TEXT_BYTES] = "";
-    struct strbuf detail, status;
     struct record_set about = {.is_proxied = is_proxied};
-    strbuf_init(&detail, alloc_heap());
-    strbuf_init(&status, alloc_heap());
+    TEXT_BUF(detail);
+    TEXT_BUF(status);
     struct json_out json = json_out_object(&detail);
     json_open(&json, "records", '[');
     for (size_t i = 0; i < found->count; i++) {
@@ -127,8 +123,6 @@ static void describe_set(struct set_draft *draft, size_t set, const struct cloud
         draft_describe(draft, set, &about);
     }
     draft->has_failed = draft->has_failed || detail.has_failed || status.has_failed;
-    strbuf_destroy(&detail);
-    strbuf_destroy(&status);
 }
 
 enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
@@ -136,16 +130,15 @@ enum fs_status cloudflare_describe_records(struct set_draft *draft, size_t set,
                                            const struct cloudflare_zone *zone,
                                            struct json_span array, struct err *err)
 {
-    struct records *found = calloc(1, sizeof(*found));
+    AUTO_FREE struct records *found = calloc(1, sizeof(*found));
     if (found == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     found->count = cloudflare_records(array, wanted, found->rows, RECORDS_MOST);
     bool is_fine = found->count != SIZE_MAX;
     if (is_fine) {
         describe_set(draft, set, zone, found, cloudflare_is_name_proxied(array, wanted->name));
     }
-    free(found);
     return is_fine ? ST_OK
                    : err_set(err, ST_TIMEOUT,
                              "%s: Cloudflare's response is not a list of at most %d records",
@@ -180,16 +173,14 @@ static bool has_record(const struct records *records, const struct cloudflare_re
 
 bool cloudflare_is_same_records(const struct record_set *before, const struct record_set *now)
 {
-    struct records *old = records_of(before);
-    struct records *new = records_of(now);
+    AUTO_FREE struct records *old = records_of(before);
+    AUTO_FREE struct records *new = records_of(now);
     bool is_same = old != NULL && new != NULL && old->count == new->count &&
                    before->value_count == now->value_count &&
                    (before->detail == NULL) == (now->detail == NULL);
     for (size_t i = 0; is_same && i < old->count; i++) {
         is_same = has_record(new, &old->rows[i]);
     }
-    free(old);
-    free(new);
     return is_same;
 }
 
@@ -363,8 +354,8 @@ static void put_values(struct batch *batch, const struct record_change *change, 
 
 static void put_change(struct batch *batch, const struct record_change *change)
 {
-    struct records *now = records_of(&change->before);
-    struct records *was = records_of(&change->after);
+    AUTO_FREE struct records *now = records_of(&change->before);
+    AUTO_FREE struct records *was = records_of(&change->after);
     if (now == NULL || was == NULL) {
         batch->posts.has_failed = true;
     } else {
@@ -380,8 +371,6 @@ static void put_change(struct batch *batch, const struct record_change *change)
             json_close(&json, '}');
         }
     }
-    free(now);
-    free(was);
 }
 
 void cloudflare_put_batch(struct strbuf *out, const struct record_change *changes, size_t count,

@@ -83,11 +83,10 @@ static enum fs_status call_run(struct call *call, struct err *err)
     struct err why = {0};
     json_close(&call->request, '}');
     strbuf_put_char(&call->input, '\n');
-    enum fs_status status = call->input.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                                   : provider_pause(call->provider, err);
-    if (status != ST_OK) {
-        return status;
+    if (call->input.has_failed) {
+        return err_no_memory(err);
     }
+    TRY(provider_pause(call->provider, err));
     const struct subprocess program = {.name = call->name,
                                        .argv = options->command,
                                        .directory = options->directory,
@@ -122,9 +121,9 @@ static enum fs_status call_query(struct call *call, struct err *err)
         [EXEC_UNSUPPORTED] = ST_UNSUPPORTED,
         [EXEC_UNKNOWN] = ST_TIMEOUT,
     };
-    enum fs_status status = call_run(call, err);
-    if (status != ST_OK || call->response.result == EXEC_OK) {
-        return status;
+    TRY(call_run(call, err));
+    if (call->response.result == EXEC_OK) {
+        return ST_OK;
     }
     return err_set(err, statuses[call->response.result], "provider %s: %s",
                    call->provider->options.name, call->response.message);
@@ -135,31 +134,23 @@ static enum fs_status call_query(struct call *call, struct err *err)
 static enum fs_status read_records(struct provider *provider, const struct record_set *wanted,
                                    size_t count, struct provider_sets *out, struct err *err)
 {
-    struct call call;
+    AUTO(call_end) struct call call = {0};
     struct err why = {0};
     call_begin(&call, provider, "read");
     exec_request_put_records(&call.request, wanted, count);
-    enum fs_status status = call_query(&call, err);
-    if (status == ST_OK) {
-        (void)exec_response_sets(&call.response, wanted, count, out, &why);
-        status = report_invalid(&call, &why, err);
-    }
-    call_end(&call);
-    return status;
+    TRY(call_query(&call, err));
+    (void)exec_response_sets(&call.response, wanted, count, out, &why);
+    return report_invalid(&call, &why, err);
 }
 
 static enum fs_status snapshot_zone(struct provider *provider, struct strbuf *out, struct err *err)
 {
-    struct call call;
+    AUTO(call_end) struct call call = {0};
     struct err why = {0};
     call_begin(&call, provider, "snapshot");
-    enum fs_status status = call_query(&call, err);
-    if (status == ST_OK) {
-        (void)exec_response_text(&call.response, out, &why);
-        status = report_invalid(&call, &why, err);
-    }
-    call_end(&call);
-    return status;
+    TRY(call_query(&call, err));
+    (void)exec_response_text(&call.response, out, &why);
+    return report_invalid(&call, &why, err);
 }
 
 /* The arguments are left out: the text goes into plans and journals, which are passed around. */
@@ -175,7 +166,7 @@ static enum fs_status print_write(const struct provider *provider,
     json_text_if_any(&request, "note", note);
     exec_request_put_changes(&request, changes, count);
     json_close(&request, '}');
-    return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return strbuf_check(out, err);
 }
 
 static enum provider_outcome outcome_of(enum exec_result result)
@@ -224,7 +215,7 @@ static enum provider_access check_access(struct provider *provider,
                                          const struct record_change *changes, size_t count,
                                          char text[ERR_TEXT_BYTES])
 {
-    struct call call;
+    AUTO(call_end) struct call call = {0};
     struct err why = {0};
     call_begin(&call, provider, "check_access");
     exec_request_put_changes(&call.request, changes, count);
@@ -232,7 +223,6 @@ static enum provider_access check_access(struct provider *provider,
     const char *how = call.response.message[0] != '\0' ? call.response.message
                                                        : "the program confirmed write permission";
     text_copy(text, ERR_TEXT_BYTES, status == ST_OK ? how : why.text);
-    call_end(&call);
     if (status == ST_REFUSED || status == ST_NOT_FOUND) {
         return ACCESS_DENIED;
     }

@@ -148,9 +148,8 @@ static const char *take_values(struct json_span record, const char *type, struct
                                size_t index, size_t *count)
 {
     char value[NAME_BYTES];
-    struct strbuf scratch;
     bool is_valid = json_type(record, "values") == JSON_ARRAY;
-    strbuf_init(&scratch, alloc_heap());
+    TEXT_BUF(scratch);
     for (struct json_list list = json_list(record, "values"); is_valid && json_list_next(&list);) {
         is_valid = ++*count <= MAX_VALUES && json_get_text(list.item, "", value, sizeof(value)) &&
                    provider_put_value(&scratch, type, value, strlen(value));
@@ -158,7 +157,6 @@ static const char *take_values(struct json_span record, const char *type, struct
             draft_put(draft, index, value, strlen(value));
         }
     }
-    strbuf_destroy(&scratch);
     return is_valid ? NULL : "\"values\" with at most 100 strings that are valid for the type";
 }
 
@@ -187,7 +185,6 @@ static const char *take_record(struct json_span record, const char *type, struct
                                size_t index)
 {
     struct record_set about = {0};
-    struct strbuf detail;
     size_t count = 0;
     const char *expected = take_values(record, type, draft, index, &count);
     if (expected != NULL || count == 0) {
@@ -197,12 +194,11 @@ static const char *take_record(struct json_span record, const char *type, struct
         about.ttl_s > INT32_MAX) {
         return "a \"ttl_s\" from 0 to 2147483647";
     }
-    strbuf_init(&detail, alloc_heap());
+    TEXT_BUF(detail);
     expected = take_detail(record, &detail);
     about.detail = detail.length > 0 ? detail.text : NULL;
     draft_describe(draft, index, &about);
     draft->has_failed = draft->has_failed || detail.has_failed;
-    strbuf_destroy(&detail);
     return expected;
 }
 
@@ -224,12 +220,11 @@ enum fs_status exec_response_sets(const struct exec_response *response,
     struct set_draft draft;
     const char *expected = NULL;
     size_t at = 0;
-    bool *is_listed = calloc(count + 1, sizeof(*is_listed));
+    AUTO_FREE bool *is_listed = calloc(count + 1, sizeof(*is_listed));
     draft_begin(&draft, wanted, count);
     if (is_listed == NULL || draft.has_failed) {
-        free(is_listed);
         draft_drop(&draft);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     for (struct json_list list = json_list(response->records, "");
          expected == NULL && json_list_object(&list);) {
@@ -243,7 +238,6 @@ enum fs_status exec_response_sets(const struct exec_response *response,
         at = i;
         expected = is_listed[i] ? NULL : once;
     }
-    free(is_listed);
     if (expected != NULL) {
         draft_drop(&draft);
         return err_set(err, ST_INVALID, "%s %s: expected %s", wanted[at].name, wanted[at].type,
@@ -259,9 +253,9 @@ enum fs_status exec_response_text(const struct exec_response *response, struct s
     if (json_next(&in) != JSON_STRING || in.token_length == 0) {
         return err_set(err, ST_INVALID, "expected the zone in \"text\"");
     }
-    char *exact = calloc(in.token_length + 1, 1);
+    AUTO_FREE char *exact = calloc(in.token_length + 1, 1);
     if (exact == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     size_t length = json_token_exact(&in, exact);
     for (size_t at = 0; at < length;) {
@@ -272,6 +266,5 @@ enum fs_status exec_response_text(const struct exec_response *response, struct s
         at += count;
         strbuf_put_char(out, exact[at++] == '\t' ? '\t' : '\n');
     }
-    free(exact);
-    return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return strbuf_check(out, err);
 }

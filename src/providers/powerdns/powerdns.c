@@ -79,8 +79,8 @@ static enum fs_status send_request(struct provider *provider, struct provider_re
     request.header_count = request.body != NULL ? 1 : 0;
     request.key_header = "X-API-Key";
     request.key_before = "";
-    enum fs_status status = url->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : provider_request(provider, &request, answer, err);
+    enum fs_status status =
+        url->has_failed ? err_no_memory(err) : provider_request(provider, &request, answer, err);
     strbuf_reset(url);
     return status;
 }
@@ -96,31 +96,27 @@ static enum fs_status get_zone(struct provider *provider, const char *server, co
                                struct http_call_answer *answer, struct err *err)
 {
     char text[256];
-    struct strbuf url;
-    strbuf_init(&url, alloc_heap());
+    TEXT_BUF(url);
     put_zone_url(&url, provider, server, tail);
     bool is_peer = server != provider->options.url;
     struct provider_request request = {
         .method = "GET", .timeout_ns = is_peer ? PEER_NS : 0, .is_optional = is_peer};
-    enum fs_status status = send_request(provider, request, &url, answer, err);
-    strbuf_destroy(&url);
-    return status != ST_OK ? status
-                           : provider_read_status(provider, answer, why(answer, text), err);
+    TRY(send_request(provider, request, &url, answer, err));
+    return provider_read_status(provider, answer, why(answer, text), err);
 }
 
 static enum fs_status read_zone(struct provider *provider, const char *server, const char *tail,
                                 struct powerdns_zone *zone, struct set_draft *draft,
                                 struct err *err)
 {
-    struct http_call_answer answer = {0};
-    enum fs_status status = get_zone(provider, server, tail, &answer, err);
-    if (status == ST_OK && !powerdns_zone_read(answer.body.text, answer.body.length, zone, draft)) {
-        status =
-            err_set(err, ST_TIMEOUT, "provider %s: the response is %s", provider->options.name,
-                    json_is_too_deep(json_span_buf(&answer.body)) ? JSON_TOO_DEEP : "not a zone");
+    AUTO(http_call_end) struct http_call_answer answer = {0};
+    TRY(get_zone(provider, server, tail, &answer, err));
+    if (!powerdns_zone_read(answer.body.text, answer.body.length, zone, draft)) {
+        return err_set(err, ST_TIMEOUT, "provider %s: the response is %s", provider->options.name,
+                       json_is_too_deep(json_span_buf(&answer.body)) ? JSON_TOO_DEEP
+                                                                     : "not a zone");
     }
-    http_call_end(&answer);
-    return status;
+    return ST_OK;
 }
 
 /* ---- reading ---- */
@@ -150,14 +146,11 @@ static enum fs_status powerdns_read(struct provider *provider, const struct reco
 static enum fs_status powerdns_snapshot(struct provider *provider, struct strbuf *out,
                                         struct err *err)
 {
-    struct http_call_answer answer = {0};
-    enum fs_status status = get_zone(provider, provider->options.url, "", &answer, err);
-    if (status == ST_OK) {
-        provider_put_json(out, answer.body.text, answer.body.length);
-        strbuf_put(out, "\n");
-    }
-    http_call_end(&answer);
-    return status;
+    AUTO(http_call_end) struct http_call_answer answer = {0};
+    TRY(get_zone(provider, provider->options.url, "", &answer, err));
+    provider_put_json(out, answer.body.text, answer.body.length);
+    strbuf_put(out, "\n");
+    return ST_OK;
 }
 
 /* ---- changing ---- */
@@ -199,7 +192,7 @@ static enum fs_status powerdns_print(const struct provider *provider,
         put_flush_url(out, options->peers[i / count], changes[i % count].after.name);
         strbuf_put(out, "\n");
     }
-    return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return strbuf_check(out, err);
 }
 
 static bool is_same(const struct record_set *a, const struct record_set *b)
@@ -219,7 +212,7 @@ static bool send_notice(struct provider *provider, struct strbuf *url, const cha
 {
     char text[256];
     struct err err = {0};
-    struct http_call_answer answer = {0};
+    AUTO(http_call_end) struct http_call_answer answer = {0};
     struct provider_request request = {.method = "PUT", .timeout_ns = PEER_NS};
     enum fs_status status = send_request(provider, request, url, &answer, &err);
     if (status == ST_OK) {
@@ -229,9 +222,7 @@ static bool send_notice(struct provider *provider, struct strbuf *url, const cha
         snprintf(reply->text, sizeof(reply->text),
                  "changed, but %.100s could not be notified: %.300s", who, err.text);
     }
-    bool has_responded = answer.outcome == HTTP_ANSWERED;
-    http_call_end(&answer);
-    return has_responded;
+    return answer.outcome == HTTP_ANSWERED;
 }
 
 /* Notify the secondaries, and flush the servers that share the database. */
@@ -239,8 +230,7 @@ static void announce(struct provider *provider, const struct record_change *chan
                      const struct powerdns_zone *zone, struct provider_reply *reply)
 {
     const struct provider_options *options = &provider->options;
-    struct strbuf url;
-    strbuf_init(&url, alloc_heap());
+    TEXT_BUF(url);
     if (strcmp(zone->kind, "Native") != 0) {
         put_zone_url(&url, provider, options->url, "/notify");
         (void)send_notice(provider, &url, "its secondaries", reply);
@@ -252,7 +242,6 @@ static void announce(struct provider *provider, const struct record_change *chan
             has_responded = send_notice(provider, &url, options->peers[i], reply);
         }
     }
-    strbuf_destroy(&url);
 }
 
 /* Record the serial that identifies the change; none if it stays, as with a wrong soa_edit_api. */
@@ -277,18 +266,13 @@ static enum fs_status send_patch(struct provider *provider, const char *body,
                                  struct provider_reply *reply, struct err *err)
 {
     char text[256];
-    struct strbuf url;
-    struct http_call_answer answer = {0};
-    strbuf_init(&url, alloc_heap());
+    AUTO(http_call_end) struct http_call_answer answer = {0};
+    TEXT_BUF(url);
     put_zone_url(&url, provider, provider->options.url, "");
     struct provider_request request = {.method = "PATCH", .body = body};
-    enum fs_status status = send_request(provider, request, &url, &answer, err);
-    if (status == ST_OK) {
-        provider_set_outcome(&answer, why(&answer, text), reply);
-    }
-    http_call_end(&answer);
-    strbuf_destroy(&url);
-    return status;
+    TRY(send_request(provider, request, &url, &answer, err));
+    provider_set_outcome(&answer, why(&answer, text), reply);
+    return ST_OK;
 }
 
 /* A backend without comments, such as LMDB before 5.1, refuses the whole PATCH: then it is sent without them. */
@@ -296,21 +280,18 @@ static enum fs_status patch_sets(struct provider *provider, const struct record_
                                  size_t count, const struct record_set *now, const char *note,
                                  struct provider_reply *reply, struct err *err)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     put_body(&body, changes, count, now, note);
-    enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : send_patch(provider, body.text, reply, err);
-    if (status == ST_OK && reply->outcome == PROVIDER_REFUSED &&
-        strstr(reply->text, NO_COMMENTS) != NULL) {
+    TRY(strbuf_check(&body, err));
+    TRY(send_patch(provider, body.text, reply, err));
+    if (reply->outcome == PROVIDER_REFUSED && strstr(reply->text, NO_COMMENTS) != NULL) {
         strbuf_reset(&body);
         put_body(&body, changes, count, now, NULL);
         *reply = (struct provider_reply){0};
-        status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                 : send_patch(provider, body.text, reply, err);
+        TRY(strbuf_check(&body, err));
+        TRY(send_patch(provider, body.text, reply, err));
     }
-    strbuf_destroy(&body);
-    return status;
+    return ST_OK;
 }
 
 /* Are the records as they were read? If not, reply has the reason. */
@@ -337,22 +318,20 @@ static enum fs_status powerdns_write(struct provider *provider, const struct rec
                                      size_t count, const char *note, struct provider_reply *reply,
                                      struct err *err)
 {
-    struct provider_sets now = {0};
+    AUTO(provider_sets_free) struct provider_sets now = {0};
     struct powerdns_zone zone;
     struct set_draft draft;
     draft_begin_changes(&draft, changes, count);
-    enum fs_status status = read_sets(provider, &draft, &zone, &now, err);
-    if (status != ST_OK || !is_current(changes, &now, &zone, reply)) {
-        provider_sets_free(&now);
-        return status;
+    TRY(read_sets(provider, &draft, &zone, &now, err));
+    if (!is_current(changes, &now, &zone, reply)) {
+        return ST_OK;
     }
-    status = patch_sets(provider, changes, count, now.sets, note, reply, err);
-    if (status == ST_OK && reply->outcome == PROVIDER_OK) {
+    TRY(patch_sets(provider, changes, count, now.sets, note, reply, err));
+    if (reply->outcome == PROVIDER_OK) {
         announce(provider, changes, count, &zone, reply);
         note_serial(provider, zone.serial, reply);
     }
-    provider_sets_free(&now);
-    return status;
+    return ST_OK;
 }
 
 /* Checks url and peers. Other secondaries, and unreachable peers, show only in DNS answers. */
@@ -404,7 +383,6 @@ static enum provider_access powerdns_check_access(struct provider *provider,
     struct provider_reply reply = {0};
     struct powerdns_zone zone = {0};
     struct err err = {0};
-    struct strbuf body;
     (void)changes, (void)count; /* a key covers all names */
     enum fs_status status =
         read_zone(provider, provider->options.url, "?rrsets=false", &zone, NULL, &err);
@@ -412,10 +390,11 @@ static enum provider_access powerdns_check_access(struct provider *provider,
         text_copy(text, ERR_TEXT_BYTES, SECONDARY);
         return ACCESS_DENIED;
     }
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     put_idle_patch(&body, provider->options.zone);
-    status = status == ST_OK ? send_patch(provider, body.text, &reply, &err) : status;
-    strbuf_destroy(&body);
+    if (status == ST_OK) {
+        status = send_patch(provider, body.text, &reply, &err);
+    }
     if (status == ST_OK && reply.outcome == PROVIDER_REFUSED &&
         strcasestr(reply.text, "changetype") != NULL) {
         text_copy(text, ERR_TEXT_BYTES, "the API processed a PATCH that changes nothing");

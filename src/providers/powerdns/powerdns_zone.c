@@ -130,14 +130,12 @@ static void put_record(struct json_out *json, const char *value, bool is_disable
 /* PowerDNS refuses a value twice, also if one is disabled, and a second record in a CNAME set. */
 static bool conflicts_with(const struct record_set *set, const char *disabled)
 {
-    struct strbuf value;
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(value);
     (void)provider_put_value(&value, set->type, disabled, strlen(disabled));
     bool is_it = strcmp(set->type, "CNAME") == 0;
     for (size_t i = 0; i < set->value_count; i++) {
         is_it = is_it || strcmp(set->values[i], value.text) == 0;
     }
-    strbuf_destroy(&value);
     return is_it;
 }
 

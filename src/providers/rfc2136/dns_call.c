@@ -77,10 +77,7 @@ static enum fs_status connect_to(struct dns_line *line, const struct addrinfo *a
         if (errno != EINPROGRESS) {
             return err_set_errno(err, ST_TIMEOUT, errno, "cannot connect");
         }
-        enum fs_status status = await(line, POLLOUT, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(await(line, POLLOUT, err));
     }
     (void)getsockopt(line->fd, SOL_SOCKET, SO_ERROR, &number, &bytes);
     return number == 0 ? ST_OK : err_set_errno(err, ST_TIMEOUT, number, "cannot connect");
@@ -98,16 +95,13 @@ enum fs_status dns_open(struct dns_line *line, const char *url, enum dns_transpo
                               .way = way,
                               .mono_end_ns = clock_mono_ns() + timeout_ns,
                               .is_stopping = is_stopping};
-    enum fs_status status = dns_host_of(url, host, port, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(dns_host_of(url, host, port, err));
     int problem = getaddrinfo(host, port, &hints, &found);
     if (problem != 0) {
         return err_set(err, ST_TIMEOUT, "%s: %s", host, gai_strerror(problem));
     }
     struct err why = {0};
-    status = ST_TIMEOUT;
+    enum fs_status status = ST_TIMEOUT;
     for (const struct addrinfo *each = found; each != NULL && status == ST_TIMEOUT;
          each = each->ai_next) {
         dns_close(line);
@@ -132,28 +126,28 @@ void dns_close(struct dns_line *line)
 
 enum fs_status dns_send(struct dns_line *line, const struct strbuf *message, struct err *err)
 {
-    struct strbuf framed;
     size_t sent = 0;
     const char size[2] = {(char)(message->length >> 8), (char)message->length};
     if (message->has_failed || message->length > MESSAGE_MOST_BYTES) {
         return err_set(err, ST_INVALID, "the message is too long for DNS");
     }
-    strbuf_init(&framed, alloc_heap());
+    TEXT_BUF(framed);
     strbuf_put_bytes(&framed, size, line->way == DNS_BY_TCP ? 2 : 0);
     strbuf_put_bytes(&framed, message->text, message->length);
-    enum fs_status status = framed.has_failed ? ST_NO_MEMORY : ST_OK;
-    while (status == ST_OK && sent < framed.length) {
+    if (framed.has_failed) {
+        return ST_NO_MEMORY;
+    }
+    while (sent < framed.length) {
         ssize_t bytes = send(line->fd, framed.text + sent, framed.length - sent, MSG_NOSIGNAL);
         if (bytes > 0) {
             sent += (size_t)bytes;
         } else if (errno == EAGAIN || errno == EINTR) {
-            status = await(line, POLLOUT, err);
+            TRY(await(line, POLLOUT, err));
         } else {
-            status = err_set_errno(err, ST_TIMEOUT, errno, "cannot send the message");
+            return err_set_errno(err, ST_TIMEOUT, errno, "cannot send the message");
         }
     }
-    strbuf_destroy(&framed);
-    return status;
+    return ST_OK;
 }
 
 /* Receive exactly `wanted` bytes over TCP, or one datagram. */
@@ -163,10 +157,7 @@ static enum fs_status receive_bytes(struct dns_line *line, char *out, size_t wan
     bool is_stream = line->way == DNS_BY_TCP;
     *received = 0;
     while (*received == 0 || (is_stream && *received < wanted)) {
-        enum fs_status status = await(line, POLLIN, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(await(line, POLLIN, err));
         ssize_t bytes = recv(line->fd, out + *received, wanted - *received, 0);
         if (bytes > 0) {
             *received += (size_t)bytes;
@@ -189,15 +180,11 @@ enum fs_status dns_receive(struct dns_line *line, struct strbuf *out, struct err
     strbuf_reset(out);
     if (line->way == DNS_BY_TCP) {
         char size[2];
-        enum fs_status status = receive_bytes(line, size, 2, &received, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(receive_bytes(line, size, 2, &received, err));
         wanted = (size_t)((uint8_t)size[0] << 8 | (uint8_t)size[1]);
     }
     if (wanted == 0 || !strbuf_reserve(out, wanted)) {
-        return wanted == 0 ? err_set(err, ST_TIMEOUT, "the response is empty")
-                           : err_set(err, ST_NO_MEMORY, "out of memory");
+        return wanted == 0 ? err_set(err, ST_TIMEOUT, "the response is empty") : err_no_memory(err);
     }
     enum fs_status status = receive_bytes(line, out->text, wanted, &received, err);
     out->length = status == ST_OK ? received : 0;

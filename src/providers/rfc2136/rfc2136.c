@@ -81,21 +81,17 @@ static void end_exchange(struct exchange *exchange)
 /* Sign the message; the key is fetched, and then wiped. */
 static enum fs_status sign(struct provider *provider, struct exchange *exchange, struct err *err)
 {
-    struct strbuf key;
+    AUTO(strbuf_destroy) struct strbuf key = {0};
     enum fs_status status = provider_fetch(provider, &provider->options.key, "key", &key, err);
     tsig_end(&exchange->tsig);
-    if (status == ST_OK) {
-        const struct tsig_settings wish = {provider->options.key_name,
-                                           provider->options.key_algorithm};
-        status = tsig_begin(&exchange->tsig, &wish, key.text, err);
+    TRY(status);
+    const struct tsig_settings wish = {provider->options.key_name, provider->options.key_algorithm};
+    TRY(tsig_begin(&exchange->tsig, &wish, key.text, err));
+    if (!tsig_sign(&exchange->tsig, &exchange->message, wall_clock_local_ns() / NS_PER_S)) {
+        return err_set(err, ST_INVALID, "provider %s: key_name is not a valid DNS name",
+                       provider->options.name);
     }
-    strbuf_destroy(&key);
-    if (status == ST_OK &&
-        !tsig_sign(&exchange->tsig, &exchange->message, wall_clock_local_ns() / NS_PER_S)) {
-        status = err_set(err, ST_INVALID, "provider %s: key_name is not a valid DNS name",
-                         provider->options.name);
-    }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status send_message(struct provider *provider, struct exchange *exchange,
@@ -103,25 +99,18 @@ static enum fs_status send_message(struct provider *provider, struct exchange *e
 {
     const struct provider_options *options = &provider->options;
     dns_close(&exchange->line);
-    enum fs_status status =
-        dns_open(&exchange->line, options->url, way, provider_left_ns(provider, CONNECT_NS),
-                 options->is_stopping, err);
-    if (status == ST_OK) {
-        exchange->is_sent = true;
-        exchange->line.mono_end_ns = clock_mono_ns() + provider_left_ns(provider, answer_ns);
-        status = dns_send(&exchange->line, &exchange->message, err);
-    }
-    return status;
+    TRY(dns_open(&exchange->line, options->url, way, provider_left_ns(provider, CONNECT_NS),
+                 options->is_stopping, err));
+    exchange->is_sent = true;
+    exchange->line.mono_end_ns = clock_mono_ns() + provider_left_ns(provider, answer_ns);
+    return dns_send(&exchange->line, &exchange->message, err);
 }
 
 /* The next message that answers this one. */
 static enum fs_status receive(struct exchange *exchange, struct err *err)
 {
     for (;;) {
-        enum fs_status status = dns_receive(&exchange->line, &exchange->answer, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(dns_receive(&exchange->line, &exchange->answer, err));
         const struct strbuf *answer = &exchange->answer;
         if (wire_begin(&exchange->header, answer->text, answer->length) &&
             exchange->header.is_reply && exchange->header.id == exchange->id) {
@@ -162,22 +151,20 @@ static enum fs_status query_server(struct provider *provider, struct exchange *e
                                    const char *name, uint16_t type, struct err *err)
 {
     struct err why = {0};
-    enum fs_status status = provider_pause(provider, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(provider_pause(provider, err));
     enum dns_transport way = exchange->way;
+    enum fs_status status = ST_OK;
     for (int i = 0; i < QUERY_TRIES; i++) {
         err_reset(&why);
         if (!dns_begin(&exchange->message, exchange->id, DNS_QUERY, name, type)) {
             return err_set(err, ST_INVALID, "%s is not a valid DNS name", name);
         }
         status = sign(provider, exchange, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(status);
         status = send_message(provider, exchange, way, QUERY_NS, &why);
-        status = status == ST_OK ? receive(exchange, &why) : status;
+        if (status == ST_OK) {
+            status = receive(exchange, &why);
+        }
         if (status == ST_AGAIN || (status == ST_OK && !exchange->header.is_cut)) {
             break;
         }
@@ -279,7 +266,9 @@ static enum fs_status rfc2136_read(struct provider *provider, const struct recor
     for (size_t i = 0; i < count && status == ST_OK; i++) {
         status =
             query_server(provider, &exchange, wanted[i].name, wire_type_of(wanted[i].type), err);
-        status = status == ST_OK ? check_answer(provider, &exchange, wanted[i].name, err) : status;
+        if (status == ST_OK) {
+            status = check_answer(provider, &exchange, wanted[i].name, err);
+        }
         if (status == ST_OK) {
             provider_note_progress(provider);
         }
@@ -315,10 +304,7 @@ static void put_zone(struct exchange *exchange, unsigned *soas, struct strbuf *o
 static enum fs_status take_part(const struct provider *provider, struct exchange *exchange,
                                 unsigned *soas, struct strbuf *out, struct err *err)
 {
-    enum fs_status status = receive(exchange, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(receive(exchange, err));
     if (exchange->header.rcode != WIRE_NOERROR) {
         char words[64];
         describe_rcode(exchange, words);
@@ -339,21 +325,26 @@ static enum fs_status take_part(const struct provider *provider, struct exchange
     return ST_OK;
 }
 
+static enum fs_status transfer_zone(struct provider *provider, struct strbuf *out,
+                                    struct exchange *exchange, struct err *err)
+{
+    unsigned soas = 0;
+    TRY(provider_pause(provider, err));
+    (void)dns_begin(&exchange->message, exchange->id, DNS_QUERY, provider->options.zone, WIRE_AXFR);
+    TRY(sign(provider, exchange, err));
+    TRY(send_message(provider, exchange, DNS_BY_TCP, PROVIDER_SNAPSHOT_NS, err));
+    while (soas < 2) {
+        TRY(take_part(provider, exchange, &soas, out, err));
+    }
+    return ST_OK;
+}
+
 static enum fs_status rfc2136_snapshot(struct provider *provider, struct strbuf *out,
                                        struct err *err)
 {
     struct exchange exchange;
-    unsigned soas = 0;
     begin_exchange(&exchange);
-    enum fs_status status = provider_pause(provider, err);
-    (void)dns_begin(&exchange.message, exchange.id, DNS_QUERY, provider->options.zone, WIRE_AXFR);
-    status = status == ST_OK ? sign(provider, &exchange, err) : status;
-    status = status == ST_OK
-                 ? send_message(provider, &exchange, DNS_BY_TCP, PROVIDER_SNAPSHOT_NS, err)
-                 : status;
-    while (status == ST_OK && soas < 2) {
-        status = take_part(provider, &exchange, &soas, out, err);
-    }
+    enum fs_status status = transfer_zone(provider, out, &exchange, err);
     end_exchange(&exchange);
     return status;
 }
@@ -438,6 +429,14 @@ static enum fs_status send_update(struct provider *provider, struct exchange *ex
     return status == ST_OK ? ST_OK : err_set(err, status, "%s", why.text);
 }
 
+static enum fs_status prepare_update(struct provider *provider, const struct record_change *changes,
+                                     size_t count, struct exchange *exchange, struct err *err)
+{
+    TRY(put_update(provider, exchange, changes, count, err));
+    TRY(provider_pause(provider, err));
+    return sign(provider, exchange, err);
+}
+
 static enum fs_status rfc2136_write(struct provider *provider, const struct record_change *changes,
                                     size_t count, const char *note, struct provider_reply *reply,
                                     struct err *err)
@@ -447,9 +446,7 @@ static enum fs_status rfc2136_write(struct provider *provider, const struct reco
     char words[64];
     (void)note; /* DNS has no field for it */
     begin_exchange(&exchange);
-    enum fs_status status = put_update(provider, &exchange, changes, count, err);
-    status = status == ST_OK ? provider_pause(provider, err) : status;
-    status = status == ST_OK ? sign(provider, &exchange, err) : status;
+    enum fs_status status = prepare_update(provider, changes, count, &exchange, err);
     if (status == ST_OK) {
         bool is_answered = send_update(provider, &exchange, &why) == ST_OK;
         reply->is_unsent = !exchange.is_sent;
@@ -505,6 +502,18 @@ static bool put_noop_update(const struct provider *provider, struct exchange *ex
     return is_fine;
 }
 
+static enum fs_status send_noop_update(struct provider *provider,
+                                       const struct record_change *changes, size_t count,
+                                       struct exchange *exchange, struct err *err)
+{
+    if (!put_noop_update(provider, exchange, changes, count)) {
+        return err_set(err, ST_INVALID, "no harmless update can be made for these records");
+    }
+    TRY(provider_pause(provider, err));
+    TRY(sign(provider, exchange, err));
+    return send_update(provider, exchange, err);
+}
+
 /* Servers check their update policy for each name and type, and keep the serial if nothing changes. */
 static enum provider_access rfc2136_check_access(struct provider *provider,
                                                  const struct record_change *changes, size_t count,
@@ -515,12 +524,7 @@ static enum provider_access rfc2136_check_access(struct provider *provider,
     char words[64];
     enum provider_access access = ACCESS_NOT_CHECKED;
     begin_exchange(&exchange);
-    enum fs_status status =
-        put_noop_update(provider, &exchange, changes, count)
-            ? provider_pause(provider, &err)
-            : err_set(&err, ST_INVALID, "no harmless update can be made for these records");
-    status = status == ST_OK ? sign(provider, &exchange, &err) : status;
-    status = status == ST_OK ? send_update(provider, &exchange, &err) : status;
+    enum fs_status status = send_noop_update(provider, changes, count, &exchange, &err);
     if (status == ST_OK) {
         enum provider_outcome outcome = outcome_of(&exchange);
         access = outcome == PROVIDER_OK        ? ACCESS_GRANTED
@@ -557,13 +561,12 @@ static void print_before(struct strbuf *out, const struct record_set *before)
 }
 
 static enum fs_status rfc2136_print(const struct provider *provider,
-                                    const struct record_change *changes, size_t count,
-                                    const char *note, struct strbuf *out, struct err *err)
+                                    const struct record_change *changes, size_t count, const char *,
+                                    struct strbuf *out, struct err *err)
 {
     char host[256];
     char port[8];
     enum fs_status status = dns_host_of(provider->options.url, host, port, err);
-    (void)note;
     strbuf_printf(out, "UPDATE %s\nserver %s %s\nzone %s\n", provider->options.url, host, port,
                   provider->options.zone);
     for (size_t i = 0; i < count; i++) {
@@ -578,8 +581,8 @@ static enum fs_status rfc2136_print(const struct provider *provider,
         }
     }
     strbuf_put(out, "send\n");
-    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                              : status;
+    TRY(status);
+    return strbuf_check(out, err);
 }
 
 const struct provider_driver provider_rfc2136 = {

@@ -80,11 +80,9 @@ static bool compute_mac(const struct tsig *tsig, struct strbuf *in, const struct
 bool tsig_sign(struct tsig *tsig, struct strbuf *message, int64_t wall_s)
 {
     struct fields fields = {.time_s = (uint64_t)wall_s, .fudge_s = FUDGE_S};
-    struct strbuf in;
-    strbuf_init(&in, alloc_heap());
+    TEXT_BUF(in);
     strbuf_put_bytes(&in, message->text, message->length);
     bool is_fine = compute_mac(tsig, &in, &fields, false, tsig->mac);
-    strbuf_destroy(&in);
     tsig->mac_bytes = tsig->key.algorithm->mac_bytes;
     tsig->id = (uint16_t)((uint8_t)message->text[0] << 8 | (uint8_t)message->text[1]);
     is_fine =
@@ -164,8 +162,7 @@ static bool read_fields(const struct tsig *tsig, const struct wire_reader *in,
 static void put_bare(struct strbuf *out, const struct wire_reader *in,
                      const struct wire_record *record, uint16_t id)
 {
-    struct strbuf bare;
-    strbuf_init(&bare, alloc_heap());
+    TEXT_BUF(bare);
     strbuf_put_bytes(&bare, (const char *)in->bytes, record->begin);
     dns_count(&bare, WIRE_MORE, -1);
     if (!bare.has_failed) {
@@ -174,7 +171,6 @@ static void put_bare(struct strbuf *out, const struct wire_reader *in,
     }
     strbuf_put_bytes(out, bare.text, bare.length);
     out->has_failed = out->has_failed || bare.has_failed;
-    strbuf_destroy(&bare);
 }
 
 static bool verify_mac(struct tsig *tsig, const struct wire_reader *in,
@@ -182,14 +178,12 @@ static bool verify_mac(struct tsig *tsig, const struct wire_reader *in,
                        int64_t wall_s)
 {
     uint8_t mac[TSIG_MAC_BYTES];
-    struct strbuf covered;
-    strbuf_init(&covered, alloc_heap());
+    TEXT_BUF(covered);
     dns_put_u16(&covered, (unsigned)tsig->mac_bytes);
     strbuf_put_bytes(&covered, (const char *)tsig->mac, tsig->mac_bytes);
     strbuf_put_bytes(&covered, tsig->loose.text, tsig->loose.length);
     put_bare(&covered, in, record, fields->id);
     bool is_made = compute_mac(tsig, &covered, fields, tsig->answers > 0, mac);
-    strbuf_destroy(&covered);
     int64_t skew_s = wall_s - (int64_t)fields->time_s;
     if (!is_made || fields->mac_bytes != tsig->key.algorithm->mac_bytes ||
         CRYPTO_memcmp(mac, fields->mac, fields->mac_bytes) != 0 || skew_s > fields->fudge_s ||

@@ -184,10 +184,7 @@ enum fs_status tsig_key_read(struct tsig_key *out, const char *text,
         token_of(wish->algorithm != NULL ? wish->algorithm : algorithms[0].name), token_of(text)};
     *out = (struct tsig_key){0};
     if (strchr(text, '{') != NULL) {
-        enum fs_status status = find_statement(text, wish->name, &statement, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(find_statement(text, wish->name, &statement, err));
         if (wish->algorithm != NULL && !is_word(statement.algorithm, wish->algorithm)) {
             return err_set(
                 err, ST_INVALID,

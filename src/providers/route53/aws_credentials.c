@@ -35,9 +35,8 @@ enum fs_status aws_check_options(const struct provider_options *options, struct 
     return ST_OK;
 }
 
-enum fs_status aws_set_defaults(struct provider_options *options, struct err *err)
+enum fs_status aws_set_defaults(struct provider_options *options, struct err *)
 {
-    (void)err;
     options->ca_file = options->ca_file != NULL ? options->ca_file : aws_env("AWS_CA_BUNDLE");
     return ST_OK;
 }
@@ -51,17 +50,15 @@ static void put_line(struct strbuf *out, const char *text)
 static enum fs_status from_configuration(const struct provider *provider,
                                          struct provider_credentials *out, struct err *err)
 {
-    struct strbuf text;
+    AUTO(strbuf_destroy) struct strbuf text = {0};
     enum fs_status status = provider_fetch(provider, &provider->options.key, "key", &text, err);
     put_line(&out->key_id, text.text);
     strbuf_destroy(&text);
-    if (status == ST_OK) {
-        status = provider_fetch(provider, &provider->options.secret, "secret", &text, err);
-        const char *rest = text.text + strcspn(text.text, "\r\n");
-        put_line(&out->secret, text.text);
-        put_line(&out->token, rest + strspn(rest, "\r\n"));
-        strbuf_destroy(&text);
-    }
+    TRY(status);
+    status = provider_fetch(provider, &provider->options.secret, "secret", &text, err);
+    const char *rest = text.text + strcspn(text.text, "\r\n");
+    put_line(&out->secret, text.text);
+    put_line(&out->token, rest + strspn(rest, "\r\n"));
     return status;
 }
 
@@ -155,25 +152,20 @@ static enum fs_status from_settings(const struct provider *provider,
 static enum fs_status from_profile(const struct provider *provider, struct lookup *lookup,
                                    struct err *err)
 {
-    struct aws_profile profile;
+    AUTO(aws_profile_end) struct aws_profile profile = {0};
     const char *named = either(provider->options.aws_profile,
                                either(aws_env("AWS_PROFILE"), aws_env("AWS_DEFAULT_PROFILE")));
     const char *name = either(named, "default");
     text_copy(lookup->source, sizeof(lookup->source), "AWS profile ");
     size_t length = strlen(lookup->source);
     (void)text_clean(lookup->source + length, sizeof(lookup->source) - length, name, strlen(name));
-    enum fs_status status = aws_profile_load(&profile, name, err);
-    if (status == ST_OK && named != NULL && !profile.credentials.is_found &&
-        !profile.config.is_found) {
-        status = err_set(err, ST_REFUSED,
-                         "neither the config file nor the credentials file has this profile. Run "
-                         "\"aws configure list-profiles\"");
+    TRY(aws_profile_load(&profile, name, err));
+    if (named != NULL && !profile.credentials.is_found && !profile.config.is_found) {
+        return err_set(err, ST_REFUSED,
+                       "neither the config file nor the credentials file has this profile. Run "
+                       "\"aws configure list-profiles\"");
     }
-    if (status == ST_OK) {
-        status = from_settings(provider, &profile, lookup, err);
-    }
-    aws_profile_end(&profile);
-    return status;
+    return from_settings(provider, &profile, lookup, err);
 }
 
 static enum fs_status search_sources(const struct provider *provider, struct lookup *lookup,
@@ -264,9 +256,9 @@ enum fs_status aws_credentials_get(struct provider *provider, struct provider_cr
     const struct provider_options *options = &provider->options;
     *out = (struct provider_credentials){.expires_ns = 0};
     provider_credentials_wipe(out);
-    enum fs_status status = options->key.fetch != NULL || options->aws_source == AWS_SOURCE_NONE
-                                ? from_configuration(provider, out, err)
-                                : from_chain(provider, out, err);
+    TRY(options->key.fetch != NULL || options->aws_source == AWS_SOURCE_NONE
+            ? from_configuration(provider, out, err)
+            : from_chain(provider, out, err));
     bool has_failed = out->key_id.has_failed || out->secret.has_failed || out->token.has_failed;
-    return status == ST_OK && has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : status;
+    return has_failed ? err_no_memory(err) : ST_OK;
 }

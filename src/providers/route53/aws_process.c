@@ -48,9 +48,9 @@ static enum fs_status run_program(const struct provider *provider, const char *n
 {
     struct subprocess_result result;
     struct err why = {0};
-    const char **envp = child_environment(provider->options.aws_source);
+    AUTO_FREE const char **envp = child_environment(provider->options.aws_source);
     if (envp == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     const struct subprocess program = {.name = name,
                                        .argv = argv,
@@ -68,32 +68,27 @@ static enum fs_status run_program(const struct provider *provider, const char *n
         status = err_set(err, ST_INVALID, "%s: invalid output: %s", name, why.text);
     }
     subprocess_result_end(&result);
-    free(envp);
     return status;
 }
 
 enum fs_status aws_run_process(const struct provider *provider, const char *line,
                                struct provider_credentials *out, struct err *err)
 {
-    struct strbuf words;
-    enum fs_status status = ST_OK;
-    strbuf_init(&words, alloc_wiped());
+    SECRET_BUF(words);
     int count = aws_split_words(&words, line);
-    const char **argv = count > 0 ? calloc((size_t)count + 1, sizeof(*argv)) : NULL;
+    AUTO_FREE const char **argv = count > 0 ? calloc((size_t)count + 1, sizeof(*argv)) : NULL;
     if (count <= 0) {
-        status = err_set(err, ST_INVALID, "credential_process is empty or has an unclosed quote");
+        return err_set(err, ST_INVALID, "credential_process is empty or has an unclosed quote");
     } else if (argv == NULL || words.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     } else {
         const char *word = words.text;
         for (int i = 0; i < count; i++, word += strlen(word) + 1) {
             argv[i] = word;
         }
-        status = run_program(provider, "credential_process", argv, out, err);
+        TRY(run_program(provider, "credential_process", argv, out, err));
     }
-    free(argv);
-    strbuf_destroy(&words);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status aws_run_cli(const struct provider *provider, const char *profile,

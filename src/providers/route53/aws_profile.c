@@ -112,19 +112,14 @@ struct parser {
 /* The config file has [profile NAME] and [default], the credentials file [NAME]. */
 static bool is_wanted(const struct parser *parser, struct span header)
 {
-    struct strbuf text;
-    struct strbuf words;
-    strbuf_init(&text, alloc_heap());
-    strbuf_init(&words, alloc_heap());
+    TEXT_BUF(text);
+    TEXT_BUF(words);
     strbuf_put_bytes(&text, header.text, header.length);
-    bool is_match = !parser->is_config || strcmp(text.text, "default") == 0
-                        ? strcmp(text.text, parser->name) == 0
-                        : aws_split_words(&words, text.text) == 2 && !words.has_failed &&
-                              strcmp(words.text, "profile") == 0 &&
-                              strcmp(words.text + sizeof("profile"), parser->name) == 0;
-    strbuf_destroy(&text);
-    strbuf_destroy(&words);
-    return is_match;
+    return !parser->is_config || strcmp(text.text, "default") == 0
+               ? strcmp(text.text, parser->name) == 0
+               : aws_split_words(&words, text.text) == 2 && !words.has_failed &&
+                     strcmp(words.text, "profile") == 0 &&
+                     strcmp(words.text + sizeof("profile"), parser->name) == 0;
 }
 
 static bool parse_setting(struct parser *parser, struct span line)
@@ -193,7 +188,7 @@ enum fs_status aws_section_parse(struct aws_section *out, const char *text, cons
     }
     for (size_t i = 0; i < SETTING_COUNT; i++) {
         if (out->values[i].has_failed) {
-            return err_set(err, ST_NO_MEMORY, "out of memory");
+            return err_no_memory(err);
         }
     }
     return ST_OK;
@@ -255,8 +250,8 @@ static enum fs_status load_section(struct aws_section *out, const char *name, bo
 enum fs_status aws_profile_load(struct aws_profile *out, const char *name, struct err *err)
 {
     *out = (struct aws_profile){.name = name};
-    enum fs_status status = load_section(&out->credentials, name, false, err);
-    return status == ST_OK ? load_section(&out->config, name, true, err) : status;
+    TRY(load_section(&out->credentials, name, false, err));
+    return load_section(&out->config, name, true, err);
 }
 
 void aws_profile_end(struct aws_profile *profile)

@@ -152,21 +152,19 @@ enum fs_status aws_parse_json(const char *text, size_t length, bool is_process,
                               struct provider_credentials *out, struct err *err)
 {
     struct json_reader in;
-    struct fields fields;
+    AUTO(fields_end) struct fields fields = {0};
     int64_t version = 0;
-    enum fs_status status = ST_OK;
     fields_begin(&fields, out);
     json_begin(&in, text, length);
     if (!read_object(&in, &fields, &version)) {
-        status =
-            err_set(err, ST_INVALID, "expected a JSON object with AccessKeyId and SecretAccessKey");
+        return err_set(err, ST_INVALID,
+                       "expected a JSON object with AccessKeyId and SecretAccessKey");
     } else if (is_process && version != 1) {
-        status = err_set(err, ST_INVALID, "expected \"Version\": 1 in the JSON");
+        return err_set(err, ST_INVALID, "expected \"Version\": 1 in the JSON");
     } else {
-        status = check_fields(&fields, "", err);
+        TRY(check_fields(&fields, "", err));
     }
-    fields_end(&fields);
-    return status;
+    return ST_OK;
 }
 
 /* ---- XML ---- */
@@ -196,17 +194,15 @@ struct xml_reader {
     struct strbuf *value; /* of the open element; NULL: it is not kept */
 };
 
-static void on_start(void *context, const XML_Char *name, const XML_Char **attributes)
+static void on_start(void *context, const XML_Char *name, const XML_Char **)
 {
     struct xml_reader *reader = context;
-    (void)attributes;
     reader->value = field_named(&reader->fields, name);
 }
 
-static void on_end(void *context, const XML_Char *name)
+static void on_end(void *context, const XML_Char *)
 {
     struct xml_reader *reader = context;
-    (void)name;
     reader->value = NULL;
 }
 
@@ -219,14 +215,9 @@ static void on_text(void *context, const XML_Char *text, int length)
 }
 
 /* STS sends no DTD, and entities could expand without limit. */
-static void on_doctype(void *context, const XML_Char *name, const XML_Char *system_id,
-                       const XML_Char *public_id, int has_subset)
+static void on_doctype(void *context, const XML_Char *, const XML_Char *, const XML_Char *, int)
 {
     struct xml_reader *reader = context;
-    (void)name;
-    (void)system_id;
-    (void)public_id;
-    (void)has_subset;
     (void)XML_StopParser(reader->parser, XML_FALSE);
 }
 
@@ -236,7 +227,7 @@ enum fs_status aws_parse_sts(const char *text, size_t length, const char *web_to
     static const XML_Memory_Handling_Suite memory = {malloc, wiped_realloc, wiped_free};
     struct xml_reader reader = {.parser = XML_ParserCreate_MM(NULL, &memory, NULL)};
     if (reader.parser == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     fields_begin(&reader.fields, out);
     XML_SetUserData(reader.parser, &reader);

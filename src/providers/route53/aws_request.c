@@ -43,13 +43,12 @@ static enum fs_status send_signed(struct provider *provider, const struct aws_re
                                   const char *authorization, struct http_call_answer *answer,
                                   struct err *err)
 {
-    struct strbuf url;
     struct http_header headers[HEADERS_MOST] = {{"Authorization", authorization}};
     for (size_t i = 0; i < signed_parts->header_count; i++) {
         headers[i + 1] =
             (struct http_header){signed_parts->headers[i].name, signed_parts->headers[i].value};
     }
-    strbuf_init(&url, alloc_heap());
+    TEXT_BUF(url);
     strbuf_put(&url, request->url);
     strbuf_put(&url, request->query_count > 0 ? "?" : "");
     sigv4_put_query(&url, request->query, request->query_count);
@@ -61,10 +60,8 @@ static enum fs_status send_signed(struct provider *provider, const struct aws_re
                                          .header_count = signed_parts->header_count + 1,
                                          .timeout_ns = request->timeout_ns,
                                          .transient_codes = transient_codes};
-    enum fs_status status = url.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                           : provider_request(provider, &out, answer, err);
-    strbuf_destroy(&url);
-    return status;
+    TRY(strbuf_check(&url, err));
+    return provider_request(provider, &out, answer, err);
 }
 
 static enum fs_status sign_and_send(struct provider *provider, const struct aws_request *request,
@@ -74,7 +71,6 @@ static enum fs_status sign_and_send(struct provider *provider, const struct aws_
     char time[SIGV4_TIME_BYTES];
     char host[HOST_BYTES] = "";
     struct sigv4_pair headers[HEADERS_MOST];
-    struct strbuf authorization;
     const char *scheme_end = strstr(request->url, "://");
     size_t host_length = scheme_end != NULL ? strcspn(scheme_end + 3, "/") : 0;
     if (host_length == 0 || host_length >= sizeof(host)) {
@@ -99,25 +95,17 @@ static enum fs_status sign_and_send(struct provider *provider, const struct aws_
         .body = request->body,
         .body_bytes = request->body != NULL ? strlen(request->body) : 0,
     };
-    strbuf_init(&authorization, alloc_heap());
-    enum fs_status status = sigv4_sign(&signer, &parts, &authorization, err);
-    if (status == ST_OK) {
-        status = send_signed(provider, request, &parts, authorization.text, answer, err);
-    }
-    strbuf_destroy(&authorization);
-    return status;
+    TEXT_BUF(authorization);
+    TRY(sigv4_sign(&signer, &parts, &authorization, err));
+    return send_signed(provider, request, &parts, authorization.text, answer, err);
 }
 
 static enum fs_status send_once(struct provider *provider, const struct aws_request *request,
                                 struct http_call_answer *answer, struct err *err)
 {
-    struct provider_credentials credentials;
-    enum fs_status status = aws_credentials_get(provider, &credentials, err);
-    if (status == ST_OK) {
-        status = sign_and_send(provider, request, &credentials, answer, err);
-    }
-    provider_credentials_wipe(&credentials);
-    return status;
+    AUTO(provider_credentials_wipe) struct provider_credentials credentials = {0};
+    TRY(aws_credentials_get(provider, &credentials, err));
+    return sign_and_send(provider, request, &credentials, answer, err);
 }
 
 /* The XML protocols refuse a login with 403, the JSON protocols with 400. */
@@ -160,10 +148,7 @@ static bool drop_rejected(struct provider *provider, const struct http_call_answ
 enum fs_status aws_send(struct provider *provider, const struct aws_request *request,
                         struct http_call_answer *answer, struct err *err)
 {
-    enum fs_status status = send_once(provider, request, answer, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(send_once(provider, request, answer, err));
     bool is_corrected = correct_clock(provider, answer);
     bool is_dropped = drop_rejected(provider, answer);
     return (is_corrected || is_dropped) && request->is_read

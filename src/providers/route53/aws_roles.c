@@ -43,10 +43,10 @@ static enum fs_status call(const struct provider *provider, const char *what,
 {
     request.most_bytes = AWS_REPLY_BYTES;
     request.has_secret_answer = true;
-    enum fs_status status = provider_call(provider, request, &retry, answer, attempts, err);
-    return status == ST_OK && answer->outcome != HTTP_ANSWERED
+    TRY(provider_call(provider, request, &retry, answer, attempts, err));
+    return answer->outcome != HTTP_ANSWERED
                ? err_set(err, ST_TIMEOUT, "%s: %s", what, answer->reason)
-               : status;
+               : ST_OK;
 }
 
 /* The error for a response without credentials. why: its own text, or "". */
@@ -73,10 +73,9 @@ static enum fs_status call_local(const struct provider *provider, const char *wh
                                               .header_count = header != NULL ? 1 : 0,
                                               .timeout_ns = LOCAL_TIMEOUT_NS};
     unsigned attempts = 0;
-    enum fs_status status = url->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : call(provider, what, request, answer, &attempts, err);
-    return status == ST_OK && answer->status != 200 ? fail_response(what, answer, attempts, "", err)
-                                                    : status;
+    TRY(strbuf_check(url, err));
+    TRY(call(provider, what, request, answer, &attempts, err));
+    return answer->status != 200 ? fail_response(what, answer, attempts, "", err) : ST_OK;
 }
 
 /* ---- web identity ---- */
@@ -99,7 +98,7 @@ static enum fs_status call_sts(const struct provider *provider, const struct str
                                struct provider_credentials *out, struct err *err)
 {
     static const struct http_header type = {"Content-Type", "application/x-www-form-urlencoded"};
-    struct http_call_answer answer = {.status = 0};
+    AUTO(http_call_end) struct http_call_answer answer = {.status = 0};
     struct err why = {0};
     const struct http_call_request request = {.method = "POST",
                                               .url = url->text,
@@ -111,50 +110,39 @@ static enum fs_status call_sts(const struct provider *provider, const struct str
                                               .body_bytes = body->length,
                                               .timeout_ns = STS_TIMEOUT_NS};
     unsigned attempts = 0;
-    enum fs_status status = url->has_failed || body->has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : call(provider, "STS", request, &answer, &attempts, err);
-    if (status == ST_OK &&
-        aws_parse_sts(answer.body.text, answer.body.length, web_token, out, &why) != ST_OK) {
-        status = fail_response("STS", &answer, attempts, why.text, err);
+    if (url->has_failed || body->has_failed) {
+        return err_no_memory(err);
     }
-    http_call_end(&answer);
-    return status;
+    TRY(call(provider, "STS", request, &answer, &attempts, err));
+    if (aws_parse_sts(answer.body.text, answer.body.length, web_token, out, &why) != ST_OK) {
+        TRY(fail_response("STS", &answer, attempts, why.text, err));
+    }
+    return ST_OK;
 }
 
 enum fs_status aws_fetch_web_identity(const struct provider *provider,
                                       const struct aws_web_identity *identity,
                                       struct provider_credentials *out, struct err *err)
 {
-    struct strbuf token;
-    struct strbuf url;
-    struct strbuf body;
     if (identity->role_arn == NULL) {
         return err_set(err, ST_INVALID, "a token file is set, but no AWS_ROLE_ARN or role_arn");
     }
     const char *region = identity->region != NULL
                              ? identity->region
                              : aws_partition_of(&provider->options)->route53_region;
-    strbuf_init(&token, alloc_wiped());
-    strbuf_init(&url, alloc_heap());
-    strbuf_init(&body, alloc_wiped());
-    enum fs_status status = nats_secret_read(&token, identity->token_file, err);
-    status = status == ST_OK ? aws_put_sts_url(&url, region, err) : status;
-    if (status == ST_OK) {
-        const struct sigv4_pair form[] = {{"Action", "AssumeRoleWithWebIdentity"},
-                                          {"Version", "2011-06-15"},
-                                          {"RoleArn", identity->role_arn},
-                                          {"RoleSessionName", identity->session_name != NULL
-                                                                  ? identity->session_name
-                                                                  : "farshore"},
-                                          {"WebIdentityToken", token.text}};
-        sigv4_put_query(&body, form, ARRAY_COUNT(form));
-        status = call_sts(provider, &url, &body, token.text, out, err);
-    }
-    strbuf_destroy(&token);
-    strbuf_destroy(&url);
-    strbuf_destroy(&body);
-    return status;
+    SECRET_BUF(token);
+    TEXT_BUF(url);
+    SECRET_BUF(body);
+    TRY(nats_secret_read(&token, identity->token_file, err));
+    TRY(aws_put_sts_url(&url, region, err));
+    const struct sigv4_pair form[] = {
+        {"Action", "AssumeRoleWithWebIdentity"},
+        {"Version", "2011-06-15"},
+        {"RoleArn", identity->role_arn},
+        {"RoleSessionName", identity->session_name != NULL ? identity->session_name : "farshore"},
+        {"WebIdentityToken", token.text}};
+    sigv4_put_query(&body, form, ARRAY_COUNT(form));
+    return call_sts(provider, &url, &body, token.text, out, err);
 }
 
 /* ---- container role ---- */
@@ -213,30 +201,20 @@ enum fs_status aws_put_container_url(struct strbuf *out, struct err *err)
 enum fs_status aws_fetch_container(const struct provider *provider,
                                    struct provider_credentials *out, struct err *err)
 {
-    struct http_call_answer answer = {.status = 0};
-    struct strbuf url;
-    struct strbuf token;
+    AUTO(http_call_end) struct http_call_answer answer = {.status = 0};
     const char *token_file = aws_env("AWS_CONTAINER_AUTHORIZATION_TOKEN_FILE");
-    strbuf_init(&url, alloc_heap());
-    strbuf_init(&token, alloc_wiped());
-    enum fs_status status = aws_put_container_url(&url, err);
-    if (status == ST_OK && token_file != NULL) {
-        status = nats_secret_read(&token, token_file, err);
+    TEXT_BUF(url);
+    SECRET_BUF(token);
+    TRY(aws_put_container_url(&url, err));
+    if (token_file != NULL) {
+        TRY(nats_secret_read(&token, token_file, err));
     }
-    if (status == ST_OK) {
-        const struct http_header header = {
-            "Authorization",
-            token_file != NULL ? token.text : aws_env("AWS_CONTAINER_AUTHORIZATION_TOKEN")};
-        status = call_local(provider, "the credentials endpoint", "GET", &url,
-                            header.value != NULL ? &header : NULL, &answer, err);
-    }
-    if (status == ST_OK) {
-        status = aws_parse_json(answer.body.text, answer.body.length, false, out, err);
-    }
-    http_call_end(&answer);
-    strbuf_destroy(&url);
-    strbuf_destroy(&token);
-    return status;
+    const struct http_header header = {
+        "Authorization",
+        token_file != NULL ? token.text : aws_env("AWS_CONTAINER_AUTHORIZATION_TOKEN")};
+    TRY(call_local(provider, "the credentials endpoint", "GET", &url,
+                   header.value != NULL ? &header : NULL, &answer, err));
+    return aws_parse_json(answer.body.text, answer.body.length, false, out, err);
 }
 
 /* ---- instance role ---- */
@@ -263,11 +241,13 @@ static enum fs_status fetch_role(const struct provider *provider, struct strbuf 
                                  struct err *err)
 {
     const struct http_header header = {"X-aws-ec2-metadata-token", session};
-    struct http_call_answer answer = {.status = 0};
+    AUTO(http_call_end) struct http_call_answer answer = {.status = 0};
     struct err why = {0};
     strbuf_put(url, ROLES_PATH);
     enum fs_status status = call_local(provider, "IMDS", "GET", url, &header, &answer, &why);
-    status = status == ST_OK ? nats_secret_trim(&answer.body, &why) : status;
+    if (status == ST_OK) {
+        status = nats_secret_trim(&answer.body, &why);
+    }
     if (answer.status == 404 ||
         (status == ST_OK &&
          (answer.body.length == 0 || !consists_of(answer.body.text, ROLE_NAME_BYTES)))) {
@@ -276,35 +256,22 @@ static enum fs_status fetch_role(const struct provider *provider, struct strbuf 
         (void)err_set(err, status, "%s", why.text);
     } else {
         strbuf_put(url, answer.body.text);
-        status = call_local(provider, "IMDS", "GET", url, &header, &answer, err);
+        TRY(call_local(provider, "IMDS", "GET", url, &header, &answer, err));
     }
-    if (status == ST_OK) {
-        status = aws_parse_json(answer.body.text, answer.body.length, false, out, err);
-    }
-    http_call_end(&answer);
-    return status;
+    TRY(status);
+    return aws_parse_json(answer.body.text, answer.body.length, false, out, err);
 }
 
 enum fs_status aws_fetch_instance(const struct provider *provider, struct provider_credentials *out,
                                   struct err *err)
 {
     static const struct http_header ttl = {"X-aws-ec2-metadata-token-ttl-seconds", "60"};
-    struct http_call_answer session = {.status = 0};
-    struct strbuf url;
-    struct strbuf token_url;
-    strbuf_init(&url, alloc_heap());
-    strbuf_init(&token_url, alloc_heap());
-    enum fs_status status = aws_put_instance_url(&url, err);
-    if (status == ST_OK) {
-        strbuf_put_parts(&token_url, (const char *const[]){url.text, "/latest/api/token", NULL});
-        status = call_local(provider, "IMDSv2 token (a container needs a hop limit of 2)", "PUT",
-                            &token_url, &ttl, &session, err);
-    }
-    if (status == ST_OK) {
-        status = fetch_role(provider, &url, session.body.text, out, err);
-    }
-    http_call_end(&session);
-    strbuf_destroy(&url);
-    strbuf_destroy(&token_url);
-    return status;
+    AUTO(http_call_end) struct http_call_answer session = {.status = 0};
+    TEXT_BUF(url);
+    TEXT_BUF(token_url);
+    TRY(aws_put_instance_url(&url, err));
+    strbuf_put_parts(&token_url, (const char *const[]){url.text, "/latest/api/token", NULL});
+    TRY(call_local(provider, "IMDSv2 token (a container needs a hop limit of 2)", "PUT", &token_url,
+                   &ttl, &session, err));
+    return fetch_role(provider, &url, session.body.text, out, err);
 }

@@ -108,11 +108,9 @@ static enum fs_status request_page(struct provider *provider, const char *most,
     const struct route53_request question = {
         .method = "GET", .path = path, .query = query, .query_count = count};
     pace_list(provider);
-    enum fs_status status = route53_send(provider, &question, page, &reply, err);
-    if (status == ST_OK) {
-        provider_note_progress(provider);
-    }
-    return status;
+    TRY(route53_send(provider, &question, page, &reply, err));
+    provider_note_progress(provider);
+    return ST_OK;
 }
 
 static bool is_truncated(const struct route53_answer *page)
@@ -180,10 +178,8 @@ static enum fs_status list_sets(struct provider *provider, const struct record_s
                              provider->options.name);
         }
     }
-    if (status == ST_OK && out->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
-    }
-    return status;
+    TRY(status);
+    return strbuf_check(out, err);
 }
 
 /* The start of the label that ends, with its dot, at `end`. */
@@ -230,15 +226,14 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
                                 size_t count, struct provider_sets *out, struct err *err)
 {
     struct set_draft draft;
-    struct strbuf sets;
     struct cached cached = {.is_last = false};
     struct route53_switch last = {.id = ""};
     struct route53_switch by;
     draft_begin(&draft, wanted, count);
-    strbuf_init(&sets, alloc_heap());
+    TEXT_BUF(sets);
     strbuf_init(&cached.sets, alloc_heap());
-    const struct record_set **sorted = sort_wanted(wanted, count);
-    enum fs_status status = sorted != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+    AUTO_FREE const struct record_set **sorted = sort_wanted(wanted, count);
+    enum fs_status status = sorted != NULL ? ST_OK : err_no_memory(err);
     bool is_sparse = false; /* the last page had no other wanted name */
     for (size_t at = 0; sorted != NULL && at < count && status == ST_OK; at++) {
         size_t i = (size_t)(sorted[at] - wanted);
@@ -256,9 +251,7 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
             status = route53_describe(&draft, i, &wanted[i], &sets, &by, err);
         }
     }
-    free((void *)sorted);
     strbuf_destroy(&cached.sets);
-    strbuf_destroy(&sets);
     if (status != ST_OK) {
         draft_drop(&draft);
         return status;
@@ -269,15 +262,12 @@ static enum fs_status read_sets(struct provider *provider, const struct record_s
 static enum fs_status read_with_zone(struct provider *provider, const struct record_set *wanted,
                                      size_t count, struct provider_sets *out, struct err *err)
 {
-    enum fs_status status = read_sets(provider, wanted, count, out, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(read_sets(provider, wanted, count, out, err));
     bool is_private = route53_is_private(provider);
     for (size_t i = 0; is_private && i < out->count; i++) {
         out->sets[i].is_private = true;
     }
-    status = route53_refuse_recovery(provider, out, err);
+    enum fs_status status = route53_refuse_recovery(provider, out, err);
     if (status != ST_OK) {
         provider_sets_free(out);
     }
@@ -340,12 +330,10 @@ static enum fs_status compare_again(struct provider *provider, const struct reco
                                     bool *is_same, struct err *err)
 {
     struct provider_sets now;
-    enum fs_status status = read_sets(provider, before, 1, &now, err);
-    if (status == ST_OK) {
-        *is_same = text_equal(now.sets[0].detail, before->detail);
-        provider_sets_free(&now);
-    }
-    return status;
+    TRY(read_sets(provider, before, 1, &now, err));
+    *is_same = text_equal(now.sets[0].detail, before->detail);
+    provider_sets_free(&now);
+    return ST_OK;
 }
 
 /* Has any record changed since it was read? A failed read counts as unchanged. */
@@ -362,7 +350,7 @@ static enum fs_status post(struct provider *provider, const struct request *requ
                            const struct record_change *changes, size_t count,
                            struct provider_reply *reply, struct err *err)
 {
-    struct route53_answer answer;
+    AUTO(route53_answer_end) struct route53_answer answer = {0};
     struct err cause = {0};
     const struct route53_request question = {
         .method = "POST", .path = request->path, .body = request->body.text};
@@ -376,7 +364,6 @@ static enum fs_status post(struct provider *provider, const struct request *requ
         (strcmp(answer.code, "InvalidChangeBatch") == 0 && is_stale(provider, changes, count))) {
         reply->outcome = PROVIDER_STALE;
     }
-    route53_answer_end(&answer);
     bool is_asked = reply->outcome == PROVIDER_OK || reply->text[0] != '\0';
     return is_asked ? ST_OK : err_set(err, status, "%s", cause.text);
 }

@@ -94,8 +94,7 @@ static bool probe_batch(struct provider *provider, const struct record_change *c
     static const char *const actions[] = {"DELETE", "CREATE"};
     char path[PATH_BYTES];
     struct route53_switch by;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     route53_begin_batch(&body, "farshore check: a permission test that Route 53 must refuse");
     for (size_t action = 0; action < (has_creates ? 2U : 1U); action++) {
         for (size_t i = 0; i < count; i++) {
@@ -113,9 +112,7 @@ static bool probe_batch(struct provider *provider, const struct record_change *c
     if (body.has_failed) {
         report(finding, ACCESS_NOT_CHECKED, probe.action, "out of memory");
     }
-    bool is_proven = !body.has_failed && send_probe(provider, &probe, finding);
-    strbuf_destroy(&body);
-    return is_proven;
+    return !body.has_failed && send_probe(provider, &probe, finding);
 }
 
 /* If the login may not poll its change, a flip is applied but never confirmed. */

@@ -70,8 +70,7 @@ static enum fs_status send_request(struct provider *provider,
                                    const struct route53_request *question,
                                    struct http_call_answer *http, struct err *err)
 {
-    struct strbuf url;
-    strbuf_init(&url, alloc_heap());
+    TEXT_BUF(url);
     route53_put_url(provider, question->path, &url);
     const struct aws_request request = {.service = "route53",
                                         .region =
@@ -83,10 +82,8 @@ static enum fs_status send_request(struct provider *provider,
                                         .content_type = "text/xml",
                                         .body = question->body,
                                         .is_read = strcmp(question->method, "GET") == 0};
-    enum fs_status status = url.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                           : aws_send(provider, &request, http, err);
-    strbuf_destroy(&url);
-    return status;
+    TRY(strbuf_check(&url, err));
+    return aws_send(provider, &request, http, err);
 }
 
 /* ---- the response ---- */
@@ -149,18 +146,15 @@ enum fs_status route53_send(struct provider *provider, const struct route53_requ
                             struct route53_answer *answer, struct provider_reply *reply,
                             struct err *err)
 {
-    struct http_call_answer http = {.status = 0};
+    AUTO(http_call_end) struct http_call_answer http = {.status = 0};
     *answer = (struct route53_answer){.code = ""};
     strbuf_init(&answer->sets, alloc_heap());
     *reply = (struct provider_reply){.outcome = PROVIDER_REFUSED, .is_unsent = true};
-    enum fs_status status = send_request(provider, question, &http, err);
-    if (status == ST_OK) {
-        status = evaluate_response(provider, &http, answer, reply, err);
-        provider->retry_ns = reply->retry_ns;
-        if (status != ST_OK) {
-            name_variable(provider, err);
-        }
+    TRY(send_request(provider, question, &http, err));
+    enum fs_status status = evaluate_response(provider, &http, answer, reply, err);
+    provider->retry_ns = reply->retry_ns;
+    if (status != ST_OK) {
+        name_variable(provider, err);
     }
-    http_call_end(&http);
     return status;
 }

@@ -29,10 +29,9 @@ struct member {
 enum fs_status route53_read_saved(const struct record_set *of, struct route53_answer *out,
                                   struct err *err)
 {
-    struct strbuf text;
     struct xml_part set;
     enum fs_status status = ST_OK;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_put(&text, "<Kept>");
     if (of->detail != NULL) {
         size_t length = strlen(of->detail);
@@ -51,14 +50,14 @@ enum fs_status route53_read_saved(const struct record_set *of, struct route53_an
                 ? err_set(err, read, "out of memory")
                 : err_set(err, ST_INVALID, "%s: the saved copy of the record is damaged", of->name);
     }
-    strbuf_destroy(&text);
     struct xml_part rest = route53_part_of(&out->sets);
-    while (status == ST_OK && route53_next_set(&rest, &set)) {
+    TRY(status);
+    while (route53_next_set(&rest, &set)) {
         if (!route53_is_named(&set, of->name, of->type)) {
-            status = err_set(err, ST_INVALID, "%s: the saved copy is of another record", of->name);
+            return err_set(err, ST_INVALID, "%s: the saved copy is of another record", of->name);
         }
     }
-    return status;
+    return ST_OK;
 }
 
 static void put_element(struct strbuf *out, const struct xml_part *name,
@@ -95,12 +94,10 @@ static void put_edited(struct strbuf *out, const struct xml_part *set, const str
 /* Are all values of a set among those wanted? */
 static bool is_within(const struct xml_part *set, const struct record_set *after)
 {
-    struct strbuf raw;
-    struct strbuf value;
     bool is_in = true;
     size_t count = 0;
-    strbuf_init(&raw, alloc_heap());
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(raw);
+    TEXT_BUF(value);
     for (; is_in && route53_put_value(set, count, &raw); count++) {
         (void)provider_put_value(&value, after->type, raw.text, raw.length);
         is_in = false;
@@ -110,8 +107,6 @@ static bool is_within(const struct xml_part *set, const struct record_set *after
         strbuf_reset(&raw);
         strbuf_reset(&value);
     }
-    strbuf_destroy(&raw);
-    strbuf_destroy(&value);
     return is_in && count > 0;
 }
 
@@ -159,7 +154,7 @@ bool route53_find_check(const struct record_change *change, char *id, size_t id_
 
 enum route53_fallback route53_find_fallback(const struct record_change *change)
 {
-    struct route53_answer saved;
+    AUTO(route53_answer_end) struct route53_answer saved = {0};
     struct xml_part set;
     struct xml_part check;
     enum route53_fallback fallback = FALLBACK_NONE;
@@ -179,7 +174,6 @@ enum route53_fallback route53_find_fallback(const struct record_change *change)
             }
         }
     }
-    route53_answer_end(&saved);
     return has_others && !is_always_healthy ? fallback : FALLBACK_NONE;
 }
 
@@ -190,11 +184,10 @@ static void put_changed(struct strbuf *out, const struct xml_part *set,
     char ttl[NUMBER_TEXT_BYTES];
     char weight[NUMBER_TEXT_BYTES];
     struct xml_part alias;
-    struct strbuf text;
     struct member members[2];
     size_t count = 0;
     const struct record_set *after = &change->after;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (after->ttl_s != change->before.ttl_s) {
         (void)number_print_i64(ttl, after->ttl_s);
         members[count++] = (struct member){"TTL", ttl};
@@ -221,7 +214,6 @@ static void put_changed(struct strbuf *out, const struct xml_part *set,
     }
     put_edited(out, set, members, count);
     out->has_failed = out->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 /* A set where there was none. */
@@ -268,10 +260,7 @@ enum fs_status route53_check_described(const struct strbuf *sets, const struct r
         draft_drop(&draft);
         return status;
     }
-    status = draft_end(&draft, &described, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(draft_end(&draft, &described, err));
     bool is_same = primaries <= 1 && described.sets[0].value_count == after->value_count;
     for (size_t i = 0; is_same && i < after->value_count; i++) {
         is_same = strcmp(described.sets[0].values[i], after->values[i]) == 0;
@@ -327,13 +316,11 @@ static enum fs_status put_after(struct strbuf *out, const struct record_change *
         enum fs_status status = route53_read_saved(after, &saved, err);
         strbuf_put(out, saved.sets.text);
         route53_answer_end(&saved);
-        return status == ST_OK ? route53_check_described(out, NULL, after, err) : status;
+        TRY(status);
+        return route53_check_described(out, NULL, after, err);
     }
     while (route53_next_set(&rest, &set)) {
-        enum fs_status status = check_kind(&set, after, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(check_kind(&set, after, err));
         if (is_moved_pair && set.text == pair.primary.text) {
             route53_put_primary(out, &pair, change);
         } else {
@@ -341,10 +328,7 @@ static enum fs_status put_after(struct strbuf *out, const struct record_change *
         }
     }
     if (before->length == 0) {
-        enum fs_status status = check_kind(NULL, after, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(check_kind(NULL, after, err));
         put_new(out, after);
     }
     return route53_check_described(out, NULL, after, err);
@@ -381,29 +365,21 @@ void route53_end_batch(struct strbuf *out)
 enum fs_status route53_put_batch(struct strbuf *out, const struct record_change *changes,
                                  size_t count, const char *note, struct err *err)
 {
-    struct strbuf creates;
-    struct strbuf after;
-    enum fs_status status = ST_OK;
-    strbuf_init(&creates, alloc_heap());
-    strbuf_init(&after, alloc_heap());
+    TEXT_BUF(creates);
+    TEXT_BUF(after);
     route53_begin_batch(out, note);
-    for (size_t i = 0; i < count && status == ST_OK; i++) {
-        struct route53_answer before;
-        status = route53_read_saved(&changes[i].before, &before, err);
-        if (status == ST_OK) {
-            strbuf_reset(&after);
-            status = put_after(&after, &changes[i], &before.sets, err);
-        }
+    for (size_t i = 0; i < count; i++) {
+        AUTO(route53_answer_end) struct route53_answer before = {0};
+        TRY(route53_read_saved(&changes[i].before, &before, err));
+        strbuf_reset(&after);
+        TRY(put_after(&after, &changes[i], &before.sets, err));
         put_actions(out, "DELETE", &before.sets);
         put_actions(&creates, "CREATE", &after);
-        route53_answer_end(&before);
     }
     strbuf_put(out, creates.text);
     route53_end_batch(out);
-    if (status == ST_OK && (creates.has_failed || after.has_failed || out->has_failed)) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+    if (creates.has_failed || after.has_failed || out->has_failed) {
+        return err_no_memory(err);
     }
-    strbuf_destroy(&creates);
-    strbuf_destroy(&after);
-    return status;
+    return ST_OK;
 }

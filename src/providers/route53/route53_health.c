@@ -98,7 +98,7 @@ static enum fs_status query_checkers(struct provider *provider, const struct rou
 /* Returns ST_OK if every request was answered. */
 static enum fs_status query_health(struct provider *provider, struct check *out)
 {
-    struct route53_answer config;
+    AUTO(route53_answer_end) struct route53_answer config = {0};
     struct err err = {0};
     enum fs_status result = get_health_check(provider, out->id, "", &config, &err);
     if (result != ST_OK) {
@@ -109,12 +109,11 @@ static enum fs_status query_health(struct provider *provider, struct check *out)
     } else if (strcmp(config.threshold, "0") == 0) {
         set_health(true, &config, "it measures nothing", out);
     } else if (is_of_endpoint(config.check_type)) {
-        result = query_checkers(provider, &config, out);
+        TRY(query_checkers(provider, &config, out));
     } else {
         (void)snprintf(out->evidence, sizeof(out->evidence),
                        "the API has no status of a check of type %s", config.check_type);
     }
-    route53_answer_end(&config);
     return result;
 }
 
@@ -184,12 +183,11 @@ static void judge_pair(struct checks *checks, const struct route53_pair *pair,
                        const struct record_set *record, struct record_warning *out)
 {
     struct route53_switch by;
-    struct strbuf text;
     if (!route53_saved_switch(record, &by) && route53_is_pinned(pair, record)) {
         out->answering = DNS_PAIR_PINNED;
         return;
     }
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     enum tri primary = judge_set(checks, &pair->primary, "PRIMARY", &by, &text);
     enum tri secondary = TRI_UNKNOWN;
     if (primary == TRI_NO) {
@@ -201,7 +199,6 @@ static void judge_pair(struct checks *checks, const struct route53_pair *pair,
                                                                : DNS_PAIR_UNKNOWN;
     out->is_unwell = out->answering == (by.is_inverted ? DNS_PAIR_PRIMARY : DNS_PAIR_SECONDARY);
     text_copy(out->text, sizeof(out->text), text.text);
-    strbuf_destroy(&text);
 }
 
 /* ---- a change ---- */
@@ -260,10 +257,9 @@ static void add_fallback(const struct record_change *change, struct record_warni
     }
 }
 
-void route53_warn_offline(struct provider *provider, const struct record_change *changes,
-                          size_t count, struct record_warning *out)
+void route53_warn_offline(struct provider *, const struct record_change *changes, size_t count,
+                          struct record_warning *out)
 {
-    (void)provider;
     for (size_t i = 0; i < count; i++) {
         add_fallback(&changes[i], &out[i]);
     }
@@ -274,7 +270,7 @@ void route53_warn(struct provider *provider, const struct record_change *changes
 {
     struct checks checks = {.provider = provider};
     for (size_t i = 0; i < count; i++) {
-        struct route53_answer saved;
+        AUTO(route53_answer_end) struct route53_answer saved = {0};
         struct route53_pair pair;
         if (route53_read_saved(&changes[i].before, &saved, NULL) == ST_OK &&
             !changes_values(&changes[i]) && route53_find_pair(&saved.sets, &pair)) {
@@ -282,6 +278,5 @@ void route53_warn(struct provider *provider, const struct record_change *changes
         } else {
             judge_target(&checks, &changes[i], &out[i]);
         }
-        route53_answer_end(&saved);
     }
 }

@@ -43,8 +43,7 @@ void route53_put_joined(const struct xml_part *set, const struct record_set *of,
 {
     struct set_draft draft;
     struct provider_sets sorted;
-    struct strbuf value;
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(value);
     draft_begin(&draft, of, 1);
     for (size_t i = 0; route53_put_value(set, i, &value); i++) {
         draft_put(&draft, 0, value.text, value.length);
@@ -56,26 +55,21 @@ void route53_put_joined(const struct xml_part *set, const struct record_set *of,
     } else {
         out->has_failed = true;
     }
-    strbuf_destroy(&value);
 }
 
 /* Compare a set's values with those of `other`, or without one, with those of `of`. */
 static bool has_same_values(const struct xml_part *set, const struct xml_part *other,
                             const struct record_set *of)
 {
-    struct strbuf first, second;
-    strbuf_init(&first, alloc_heap());
-    strbuf_init(&second, alloc_heap());
+    TEXT_BUF(first);
+    TEXT_BUF(second);
     route53_put_joined(set, of, &first);
     if (other != NULL) {
         route53_put_joined(other, of, &second);
     } else {
         join(of, &second);
     }
-    bool is_same = !first.has_failed && !second.has_failed && strcmp(first.text, second.text) == 0;
-    strbuf_destroy(&first);
-    strbuf_destroy(&second);
-    return is_same;
+    return !first.has_failed && !second.has_failed && strcmp(first.text, second.text) == 0;
 }
 
 bool route53_has_values(const struct xml_part *set, const struct record_set *wanted)

@@ -63,7 +63,7 @@ static bool is_recovery_control(struct provider *provider, const char *id)
 static enum fs_status check_record(struct provider *provider, const struct record_set *record,
                                    struct err *err)
 {
-    struct route53_answer kept;
+    AUTO(route53_answer_end) struct route53_answer kept = {0};
     struct xml_part set;
     struct xml_part check;
     char id[ROUTE53_CHECK_BYTES];
@@ -79,7 +79,6 @@ static enum fs_status check_record(struct provider *provider, const struct recor
             }
         }
     }
-    route53_answer_end(&kept);
     return is_found ? err_set(err, ST_UNSUPPORTED,
                               "%s: an ARC routing control decides its answers (health check %s): "
                               "flip it with a provider of type arc",

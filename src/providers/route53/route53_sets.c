@@ -179,9 +179,8 @@ static void put_detail(struct strbuf *out, const struct strbuf *sets,
 static void put_status(struct strbuf *out, const struct route53_pair *pair,
                        const struct record_set *wanted)
 {
-    struct strbuf values;
     struct json_out json = json_out_object(out);
-    strbuf_init(&values, alloc_heap());
+    TEXT_BUF(values);
     route53_put_joined(&pair->primary, wanted, &values);
     json_text(&json, "primary", values.text);
     out->has_failed = out->has_failed || values.has_failed;
@@ -190,7 +189,6 @@ static void put_status(struct strbuf *out, const struct route53_pair *pair,
     json_text(&json, "secondary", values.text);
     json_close(&json, '}');
     out->has_failed = out->has_failed || values.has_failed;
-    strbuf_destroy(&values);
 }
 
 /* Add what is said about all sets together. `by` is NULL without a switch. */
@@ -200,9 +198,8 @@ static void finish_description(struct set_draft *draft, size_t set, const struct
 {
     struct route53_pair pair;
     struct xml_part check;
-    struct strbuf detail, status;
-    strbuf_init(&detail, alloc_heap());
-    strbuf_init(&status, alloc_heap());
+    TEXT_BUF(detail);
+    TEXT_BUF(status);
     bool is_pair = route53_find_pair(sets, &pair);
     if (by != NULL) {
         /* Once the switch is inverted, a check of the SECONDARY could send clients back. */
@@ -220,8 +217,6 @@ static void finish_description(struct set_draft *draft, size_t set, const struct
     about.detail = detail.text;
     draft_describe(draft, set, &about);
     draft->has_failed = draft->has_failed || detail.has_failed || status.has_failed;
-    strbuf_destroy(&detail);
-    strbuf_destroy(&status);
 }
 
 enum fs_status route53_describe(struct set_draft *draft, size_t set,
@@ -232,15 +227,13 @@ enum fs_status route53_describe(struct set_draft *draft, size_t set,
     struct xml_part one;
     bool is_turned = by != NULL && by->is_inverted;
     struct record_set about = {.how = NULL};
-    struct strbuf text;
     uint64_t most = route53_most_weight(sets);
     if (sets->length == 0) {
         return ST_OK;
     }
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     while (route53_next_set(&rest, &one)) {
         if (route53_routing_of(&one) == ROUTING_OTHER) {
-            strbuf_destroy(&text);
             return err_set(
                 err, ST_UNSUPPORTED,
                 "%s: farshore changes only records with simple, failover or weighted routing",
@@ -259,7 +252,6 @@ enum fs_status route53_describe(struct set_draft *draft, size_t set,
         }
     }
     draft->has_failed = draft->has_failed || text.has_failed;
-    strbuf_destroy(&text);
     finish_description(draft, set, wanted, sets, by != NULL && by->id[0] != '\0' ? by : NULL,
                        about);
     return ST_OK;

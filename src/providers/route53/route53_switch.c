@@ -48,7 +48,7 @@ static enum fs_status get_switch(struct provider *provider, const char *name, co
                                  struct route53_switch *out, struct err *err)
 {
     char path[ROUTE53_CHECK_BYTES + 16];
-    struct route53_answer answer;
+    AUTO(route53_answer_end) struct route53_answer answer = {0};
     struct provider_reply reply;
     struct err cause = {0};
     (void)snprintf(path, sizeof(path), "healthcheck/%s", id);
@@ -60,17 +60,16 @@ static enum fs_status get_switch(struct provider *provider, const char *name, co
         status = err_set(err, status, "%s", cause.text);
     } else if (strcmp(answer.check_type, "CALCULATED") != 0 || strcmp(answer.threshold, "0") != 0 ||
                !is_number(answer.version)) {
-        status =
-            err_set(err, ST_UNSUPPORTED,
-                    "%s: the switch %s monitors an endpoint (%s), so inverting it would point DNS "
-                    "back when that fails; a switch must be CALCULATED, with a threshold of 0",
-                    name, id, answer.check_type);
+        return err_set(
+            err, ST_UNSUPPORTED,
+            "%s: the switch %s monitors an endpoint (%s), so inverting it would point DNS "
+            "back when that fails; a switch must be CALCULATED, with a threshold of 0",
+            name, id, answer.check_type);
     } else {
         text_copy(out->id, sizeof(out->id), id);
         text_copy(out->version, sizeof(out->version), answer.version);
         out->is_inverted = strcmp(answer.is_inverted, "true") == 0;
     }
-    route53_answer_end(&answer);
     return status;
 }
 
@@ -80,7 +79,6 @@ enum fs_status route53_read_switch(struct provider *provider, const struct recor
 {
     const char *id = find_switch(provider, sets, true);
     const char *other = find_switch(provider, sets, false);
-    enum fs_status status = ST_OK;
     *by = (struct route53_switch){.id = ""};
     if (id != NULL && text_equal(id, other)) {
         return err_set(
@@ -89,10 +87,10 @@ enum fs_status route53_read_switch(struct provider *provider, const struct recor
             wanted->name, id);
     }
     if (id != NULL && strcmp(last->id, id) != 0) {
-        status = get_switch(provider, wanted->name, id, last, err);
+        TRY(get_switch(provider, wanted->name, id, last, err));
     }
-    *by = id != NULL && status == ST_OK ? *last : *by;
-    return status;
+    *by = id != NULL ? *last : *by;
+    return ST_OK;
 }
 
 bool route53_saved_switch(const struct record_set *of, struct route53_switch *out)
@@ -138,6 +136,6 @@ enum fs_status route53_put_turn(struct strbuf *out, const struct record_change *
     strbuf_put_parts(out, (const char *const[]){"</HealthCheckVersion><Inverted>",
                                                 by->is_inverted ? "true" : "false",
                                                 "</Inverted></UpdateHealthCheckRequest>\n", NULL});
-    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                              : status;
+    TRY(status);
+    return strbuf_check(out, err);
 }

@@ -102,10 +102,9 @@ static void put_tag(struct xml_ctx *xml_ctx, const char *open, const char *name)
     strbuf_put_parts(&xml_ctx->out->sets, (const char *const[]){open, name, ">", NULL});
 }
 
-static void XMLCALL on_start(void *context, const XML_Char *name, const XML_Char **attributes)
+static void XMLCALL on_start(void *context, const XML_Char *name, const XML_Char **)
 {
     struct xml_ctx *xml_ctx = context;
-    (void)attributes;
     if (xml_ctx->depth == DEPTH_MOST) {
         fail(xml_ctx, "the XML is nested deeper than the limit of 16 levels");
         return;
@@ -158,13 +157,9 @@ static void XMLCALL take_text(void *context, const XML_Char *text, int length)
     }
 }
 
-static void XMLCALL refuse_type(void *context, const XML_Char *name, const XML_Char *system_id,
-                                const XML_Char *public_id, int has_subset)
+static void XMLCALL refuse_type(void *context, const XML_Char *, const XML_Char *, const XML_Char *,
+                                int)
 {
-    (void)name;
-    (void)system_id;
-    (void)public_id;
-    (void)has_subset;
     fail(context, "it has a document type");
 }
 
@@ -175,7 +170,7 @@ enum fs_status route53_read_answer(const char *text, size_t length, struct route
     *out = (struct route53_answer){.code = ""};
     strbuf_init(&out->sets, alloc_heap());
     if (xml_ctx.parser == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     strbuf_init(&xml_ctx.text, alloc_heap());
     XML_SetUserData(xml_ctx.parser, &xml_ctx);
@@ -190,7 +185,7 @@ enum fs_status route53_read_answer(const char *text, size_t length, struct route
         status = err_set(err, ST_CORRUPT, "not a Route 53 response: %s", why);
     }
     if (xml_ctx.text.has_failed || out->sets.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        status = err_no_memory(err);
     }
     XML_ParserFree(xml_ctx.parser);
     strbuf_destroy(&xml_ctx.text);

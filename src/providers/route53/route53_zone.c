@@ -23,7 +23,7 @@
 static enum provider_zone get_zone(struct provider *provider)
 {
     char path[128];
-    struct route53_answer answer;
+    AUTO(route53_answer_end) struct route53_answer answer = {0};
     struct provider_reply reply;
     struct err err = {0};
     (void)snprintf(path, sizeof(path), "hostedzone/%s", provider->options.zone);
@@ -31,7 +31,6 @@ static enum provider_zone get_zone(struct provider *provider)
     enum fs_status status = route53_send(provider, &question, &answer, &reply, &err);
     bool is_private = strcmp(answer.is_private, "true") == 0;
     bool is_denied = strcmp(answer.code, "AccessDenied") == 0;
-    route53_answer_end(&answer);
     if (status == ST_OK) {
         return is_private ? ZONE_PRIVATE : ZONE_PUBLIC;
     }

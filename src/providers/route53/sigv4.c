@@ -191,17 +191,15 @@ static bool put_to_sign(struct strbuf *out, const struct sigv4_signer *signer, c
 enum fs_status sigv4_sign(const struct sigv4_signer *signer, const struct sigv4_request *request,
                           struct strbuf *out, struct err *err)
 {
-    struct strbuf names, scope, canonical, text;
     char signature[HEX_BYTES];
-    enum fs_status status = ST_OK;
     FS_ASSERT(strlen(signer->time) == SIGV4_TIME_BYTES - 1);
     if (strlen(signer->secret) > SECRET_BYTES) {
         return err_set(err, ST_INVALID, "the secret key is too long for an AWS key");
     }
-    strbuf_init(&names, out->alloc);
-    strbuf_init(&scope, out->alloc);
-    strbuf_init(&canonical, alloc_wiped()); /* holds the session token */
-    strbuf_init(&text, out->alloc);
+    TEXT_BUF_IN(names, out->alloc);
+    TEXT_BUF_IN(scope, out->alloc);
+    SECRET_BUF(canonical); /* holds the session token */
+    TEXT_BUF_IN(text, out->alloc);
     for (size_t i = 0; i < request->header_count; i++) {
         strbuf_put_parts(&names,
                          (const char *const[]){i > 0 ? ";" : "", request->headers[i].name, NULL});
@@ -212,20 +210,14 @@ enum fs_status sigv4_sign(const struct sigv4_signer *signer, const struct sigv4_
     if (!put_canonical(&canonical, request, names.text) ||
         !put_to_sign(&text, signer, scope.text, &canonical) ||
         !sign_text(signer, text.text, text.length, signature)) {
-        status = err_set(err, ST_UNSUPPORTED, "OpenSSL has no SHA-256 here");
+        return err_set(err, ST_UNSUPPORTED, "OpenSSL has no SHA-256 here");
     }
-    if (status == ST_OK) {
-        strbuf_put_parts(out, (const char *const[]){ALGORITHM, " Credential=", signer->key_id, "/",
-                                                    scope.text, ", SignedHeaders=", names.text,
-                                                    ", Signature=", signature, NULL});
-    }
+    strbuf_put_parts(out, (const char *const[]){ALGORITHM, " Credential=", signer->key_id, "/",
+                                                scope.text, ", SignedHeaders=", names.text,
+                                                ", Signature=", signature, NULL});
     if (names.has_failed || scope.has_failed || canonical.has_failed || text.has_failed ||
         out->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
-    strbuf_destroy(&names);
-    strbuf_destroy(&scope);
-    strbuf_destroy(&canonical);
-    strbuf_destroy(&text);
-    return status;
+    return ST_OK;
 }
