@@ -12,6 +12,7 @@
 
 #include "account_impl.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/thread.h"
 
 #define INBOX_MSGS 8192
 #define INBOX_BYTES (32 << 20)
@@ -43,10 +44,9 @@ static void on_reply(void *context, const struct nats_reply *reply)
 
 static struct account_reply *take_mailbox(struct account_feed *feed)
 {
-    pthread_mutex_lock(&feed->mutex);
+    LOCK_SCOPE(&feed->mutex);
     struct account_reply *replies = feed->first_reply;
     feed->first_reply = NULL;
-    pthread_mutex_unlock(&feed->mutex);
     return replies;
 }
 
@@ -73,10 +73,9 @@ static void take_reply(struct account_feed *feed, const struct account_reply *re
     }
 }
 
-static bool on_result(void *context, const struct nats_result *result)
+static bool on_result(void *context, const struct nats_result *)
 {
     struct account_feed *feed = context;
-    (void)result;
     for (struct account_reply *reply = take_mailbox(feed), *next; reply != NULL; reply = next) {
         next = reply->next;
         take_reply(feed, reply);
@@ -88,20 +87,18 @@ static bool on_result(void *context, const struct nats_result *result)
     return true;
 }
 
-static void on_pace(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_pace(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct account_feed *feed = timer->data;
-    (void)events;
     account_continue_poll(feed);
     if (feed->poll.cursor >= feed->stream_count) {
         ev_timer_stop(loop, timer);
     }
 }
 
-static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_tick(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct account_feed *feed = timer->data;
-    (void)events;
     account_ping_links(feed);
     account_check_reach(feed);
     for (int i = 0; i < feed->account_count; i++) {

@@ -11,7 +11,6 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/small_json.h"
 
 #define LOGINS_NS (5 * NS_PER_S) /* how long to wait for a missing login at start */

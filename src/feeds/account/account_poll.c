@@ -11,7 +11,6 @@
 #include "account_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/util/small_json.h"
 

@@ -11,7 +11,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/account.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/net/nats_queue.h"
@@ -74,9 +73,8 @@ static struct json_span body_of(const struct nats_event *reply)
 
 static enum fs_status identify(struct scan_ctx *ctx, struct err *err)
 {
-    struct nats_event *reply = request(ctx, SYS_USER_INFO, 0);
+    AUTO_FREE struct nats_event *reply = request(ctx, SYS_USER_INFO, 0);
     bool is_known = decode_user_info(body_of(reply), &ctx->out->server, &ctx->out->account);
-    free(reply);
     return is_known ? ST_OK
                     : err_set(err, ST_TIMEOUT,
                               SYS_USER_INFO
@@ -90,7 +88,7 @@ static enum fs_status list_names(struct scan_ctx *ctx, struct err *err)
     int64_t offset = 0, last = -1;
     while (status == ST_OK && offset > last) {
         struct api_envelope page;
-        struct nats_event *reply = request(ctx, JS_STREAM_NAMES, offset);
+        AUTO_FREE struct nats_event *reply = request(ctx, JS_STREAM_NAMES, offset);
         if (!decode_api_envelope(body_of(reply), &page) || page.has_error || !page.has_names) {
             status = err_set(err, page.has_error ? ST_REFUSED : ST_TIMEOUT, "STREAM.NAMES: %s",
                              page.has_error ? page.error : "no response");
@@ -102,7 +100,6 @@ static enum fs_status list_names(struct scan_ctx *ctx, struct err *err)
         }
         last = offset;
         offset = decode_next_page(&page);
-        free(reply);
     }
     return status;
 }
@@ -143,8 +140,7 @@ static void write_jsz(const struct scan_ctx *ctx, const struct scan_slot *slot,
 static void finish(struct scan_ctx *ctx, struct scan_slot *slot, bool is_gone)
 {
     struct polled_stream info;
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (decode_stream_info(body_of(slot->info), &info)) {
         const char *cluster =
             info.stream.cluster[0] != '\0' ? info.stream.cluster : ctx->out->server.cluster;
@@ -154,7 +150,6 @@ static void finish(struct scan_ctx *ctx, struct scan_slot *slot, bool is_gone)
     } else if (!is_gone) {
         ctx->out->silent++;
     }
-    strbuf_destroy(&text);
     strbuf_destroy(&slot->consumers);
     free(slot->info);
     *slot = (struct scan_slot){0};
@@ -233,7 +228,9 @@ enum fs_status account_scan(const struct account_scan_options *options, struct a
     }
     strbuf_init(&ctx.names, alloc_heap());
     enum fs_status status = identify(&ctx, err);
-    status = status == ST_OK ? list_names(&ctx, err) : status;
+    if (status == ST_OK) {
+        status = list_names(&ctx, err);
+    }
     if (status == ST_OK && !ctx.names.has_failed) {
         read_streams(&ctx);
     }

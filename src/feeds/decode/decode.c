@@ -64,11 +64,9 @@ const char *decode_raw(struct decode *decode, struct json_span raw)
         is_clean_at(raw, "name") && is_clean_at(raw, "subjects")) {
         /* A description may have any character, such as the joiner inside an emoji. A name that the
          * model had to clean is no longer the stream's, so nothing may be planned with it. */
-        struct strbuf escaped;
-        strbuf_init(&escaped, alloc_heap());
+        TEXT_BUF(escaped);
         json_put_compact(&escaped, raw);
         copy = escaped.has_failed ? NULL : copy_raw(decode, json_span_buf(&escaped));
-        strbuf_destroy(&escaped);
     }
     return copy;
 }

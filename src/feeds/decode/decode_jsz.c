@@ -504,10 +504,8 @@ static void report_stream(struct jsz *jsz, const struct jsz_stream *stream)
                                           .stream = stream->name};
         decode_sources(jsz->decode, stream->sources, &shared);
     }
-    struct strbuf restored; /* the model knows a fenced stream by its owner's limits */
-    strbuf_init(&restored, alloc_heap());
+    TEXT_BUF(restored); /* the model knows a fenced stream by its owner's limits */
     put_config(jsz, stream, lifted_restore(stream->config, 0, &restored));
-    strbuf_destroy(&restored);
     if (wants_consumers) {
         put_consumers(jsz, stream);
     }
@@ -539,10 +537,9 @@ static int by_name(const void *a, const void *b)
     return order != 0 ? order : (one.length > other.length) - (one.length < other.length);
 }
 
-static void put_sorted(void *context, const struct jsz_account *account)
+static void put_sorted(void *context, const struct jsz_account *)
 {
     struct jsz *jsz = context;
-    (void)account;
     qsort(jsz->unsorted, jsz->unsorted_count, sizeof(jsz->unsorted[0]), by_name);
     for (size_t i = 0; i < jsz->unsorted_count; i++) {
         struct json_reader in = json_reader(jsz->unsorted[i].stream);

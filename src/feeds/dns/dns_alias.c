@@ -13,7 +13,6 @@
 
 #include "dns_impl.h"
 #include "dns_word.h"
-#include "farshore/base/alloc.h"
 #include "farshore/base/clock.h"
 #include "farshore/core/util/alias.h"
 
@@ -108,11 +107,10 @@ static void on_addresses(void *context, const struct resolver_answer *answer)
     struct dns_alias *alias = context;
     struct dns_record *record = alias->record;
     struct dns_word word;
-    struct strbuf values;
     size_t length = 0;
     int64_t now_ns = clock_mono_ns();
     bool was_waiting = is_waiting(record);
-    strbuf_init(&values, alloc_heap());
+    TEXT_BUF(values);
     dns_word(answer, alias_name(alias->value, strlen(alias->value)), record->type, false, &word,
              &values);
     for (const char *at = values.text; (length = strcspn(at, " ")) > 0; at += strspn(at, " ")) {
@@ -123,7 +121,6 @@ static void on_addresses(void *context, const struct resolver_answer *answer)
     alias->mono_next_ns = now_ns + (word.is_reported ? RESOLVE_NS : DNS_SEARCH_AGAIN_NS);
     alias->is_pending = false;
     alias->has_answer = true;
-    strbuf_destroy(&values);
     if (was_waiting && !is_waiting(record)) {
         dns_record_begin_round(record);
     }

@@ -24,10 +24,9 @@ struct dns_api {
 static void read_providers(void *context)
 {
     struct dns_api *api = context;
-    struct loop_queue_writer writer;
+    AUTO(loop_queue_writer_end) struct loop_queue_writer writer = {0};
     loop_queue_writer_begin(&writer, api->options.loop_queue);
     api->options.read(api->options.context, loop_queue_writer_sink(&writer));
-    loop_queue_writer_end(&writer);
 }
 
 static void wait_for(struct dns_api *api, int64_t wait_ns)
@@ -61,13 +60,11 @@ bool dns_api_has_polled(const struct dns_api *api)
     return api->has_polled;
 }
 
-static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_time(struct ev_loop *, ev_timer *timer, int)
 {
     struct dns_api *api = timer->data;
     struct worker_job job = {read_providers, on_read_done, api};
     struct err err = {0};
-    (void)loop;
-    (void)events;
     if (worker_start(&api->worker, api->options.loop_queue, &job, &err) != ST_OK) {
         log_write(LOG_LEVEL_WARN, "dns", "cannot query the DNS providers: %s", err.text);
         api->worker = NULL;

@@ -116,9 +116,8 @@ static void take_addresses(struct dns_poller *poller, const struct resolver_answ
                            uint16_t type)
 {
     struct dns_word word;
-    struct strbuf values;
+    AUTO(strbuf_destroy) struct strbuf values = {0};
     read_answer(poller, answer, type, &word, &values);
-    strbuf_destroy(&values);
     if (word.outcome == DNS_ANSWER_NODATA && type == WIRE_A) {
         resolver_query(poller->server->resolver, poller->record->reported.name, WIRE_AAAA, on_ipv6,
                        poller);
@@ -142,7 +141,7 @@ static void on_set(void *context, const struct resolver_answer *answer)
     struct dns_poller *poller = context;
     struct dns_record *record = poller->record;
     struct dns_word word;
-    struct strbuf values;
+    AUTO(strbuf_destroy) struct strbuf values = {0};
     read_answer(poller, answer, record->type, &word, &values);
     if (record->type == WIRE_CNAME && word.outcome == DNS_ANSWER_NODATA) {
         resolver_query(poller->server->resolver, record->reported.name, WIRE_A, on_ipv4, poller);
@@ -150,7 +149,6 @@ static void on_set(void *context, const struct resolver_answer *answer)
         dns_aliases_match(record, &values);
         finish_query(poller, answer, &word, values.text);
     }
-    strbuf_destroy(&values);
 }
 
 static void on_serial(void *context, const struct resolver_answer *answer)
@@ -158,14 +156,12 @@ static void on_serial(void *context, const struct resolver_answer *answer)
     struct dns_poller *poller = context;
     struct dns_record *record = poller->record;
     struct dns_word word;
-    struct strbuf values;
     if (answer->outcome != RESOLVER_ANSWERED) {
         on_set(poller, answer);
         return;
     }
-    strbuf_init(&values, alloc_heap());
+    TEXT_BUF(values);
     dns_word(answer, record->reported.name, WIRE_SOA, true, &word, &values);
-    strbuf_destroy(&values);
     poller->serial = word.is_reported ? word.serial : 0;
     if (!poller->is_gone && (word.is_reported || poller->server->is_recursive)) {
         dns_owner_query(record, poller);

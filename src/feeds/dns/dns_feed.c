@@ -15,6 +15,7 @@
 #include "dns_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/file.h"
 
 #define FIRST_NS (10 * NS_PER_S)      /* fast polls at first, to find cache pools */
 #define SPREAD_NS NS_PER_S            /* first rounds begin within it */
@@ -34,12 +35,10 @@ static void wait_for(struct dns_record *record, int64_t wait_ns)
     ev_timer_start(loop, &record->timer);
 }
 
-static void on_round(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_round(struct ev_loop *, ev_timer *timer, int)
 {
     struct dns_record *record = timer->data;
     int64_t now_ns = clock_mono_ns();
-    (void)loop;
-    (void)events;
     record->mono_round_ns = now_ns;
     wait_for(record, now_ns < record->mono_soon_ns ? DNS_SOON_NS : DNS_CALM_NS);
     dns_pollers_sweep(record);
@@ -197,13 +196,12 @@ static enum fs_status add_cache(struct dns_feed *feed, const char *label, const 
         return ST_INVALID;
     }
     feed->caches[feed->cache_count++] = server;
-    enum fs_status status = ST_OK;
-    for (size_t i = 0; i < feed->record_count && status == ST_OK; i++) {
+    for (size_t i = 0; i < feed->record_count; i++) {
         if (!feed->records[i].reported.is_private) {
-            status = add_server(&feed->records[i], DNS_ROLE_RESOLVER, label, address, err);
+            TRY(add_server(&feed->records[i], DNS_ROLE_RESOLVER, label, address, err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* Add this machine's resolvers. Like the C library, skip an unusable one. */
@@ -213,15 +211,12 @@ static void add_system(struct dns_feed *feed, const char *path)
     char address[FIND_ADDRESS_BYTES];
     char label[FIND_ADDRESS_BYTES + 16];
     unsigned count = 0;
-    FILE *file = fopen(path, "re");
+    AUTO(fclose_at) FILE *file = fopen(path, "re");
     while (file != NULL && count < SYSTEM_MOST && fgets(line, sizeof(line), file) != NULL) {
         if (sscanf(line, " nameserver %47s", address) == 1) {
             (void)snprintf(label, sizeof(label), "system %s", address);
             count += add_cache(feed, label, address, NULL) == ST_OK ? 1 : 0;
         }
-    }
-    if (file != NULL) {
-        (void)fclose(file);
     }
 }
 
@@ -229,18 +224,17 @@ static enum fs_status add_caches(struct dns_feed *feed, const struct dns_feed_op
                                  struct err *err)
 {
     const char *path = options->resolv_conf != NULL ? options->resolv_conf : DNS_RESOLV_CONF;
-    enum fs_status status = ST_OK;
     if (options->resolver_count == 0) {
         add_system(feed, path);
     }
-    for (size_t i = 0; i < options->resolver_count && status == ST_OK; i++) {
+    for (size_t i = 0; i < options->resolver_count; i++) {
         if (strcmp(options->resolvers[i], "system") == 0) {
             add_system(feed, path);
         } else {
-            status = add_cache(feed, options->resolvers[i], options->resolvers[i], err);
+            TRY(add_cache(feed, options->resolvers[i], options->resolvers[i], err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- the feed ---- */
@@ -253,14 +247,13 @@ static enum fs_status open_record(struct dns_record *record, const struct dns_fe
     }
     record->type = wire_type_of(reported->kind);
     report_record(record);
-    enum fs_status status = ST_OK;
-    for (size_t i = 0; i < reported->server_count && status == ST_OK; i++) {
-        status = add_server(record, DNS_ROLE_AUTH, reported->servers[i], reported->servers[i], err);
+    for (size_t i = 0; i < reported->server_count; i++) {
+        TRY(add_server(record, DNS_ROLE_AUTH, reported->servers[i], reported->servers[i], err));
     }
-    if (status == ST_OK && reported->page_url != NULL && record->feed->client == NULL) {
-        status = http_open(&record->feed->client, record->feed->loop, err);
+    if (reported->page_url != NULL && record->feed->client == NULL) {
+        TRY(http_open(&record->feed->client, record->feed->loop, err));
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status dns_feed_open(struct dns_feed **out, const struct dns_feed_options *options,
@@ -286,7 +279,9 @@ enum fs_status dns_feed_open(struct dns_feed **out, const struct dns_feed_option
         record->mono_soon_ns = clock_mono_ns() + FIRST_NS;
         status = open_record(record, &options->records[i], err);
     }
-    status = status == ST_OK ? add_caches(feed, options, err) : status;
+    if (status == ST_OK) {
+        status = add_caches(feed, options, err);
+    }
     if (status != ST_OK) {
         dns_feed_close(feed);
         return status;

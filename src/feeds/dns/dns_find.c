@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "dns_word.h"
-#include "farshore/base/alloc.h"
 #include "farshore/base/text.h"
 
 static void finish(struct dns_find *find)
@@ -44,9 +43,8 @@ static void take_addresses(struct find_name *name, const struct resolver_answer 
                            uint16_t type)
 {
     struct dns_word word;
-    struct strbuf values;
     size_t length = 0;
-    strbuf_init(&values, alloc_heap());
+    TEXT_BUF(values);
     dns_word(answer, name->name, type, false, &word, &values);
     for (const char *at = values.text; next_value(&at, &length); at += strspn(at, " ")) {
         char address[FIND_ADDRESS_BYTES] = "";
@@ -57,7 +55,6 @@ static void take_addresses(struct find_name *name, const struct resolver_answer 
         }
         at += length;
     }
-    strbuf_destroy(&values);
 }
 
 static void on_v6(void *context, const struct resolver_answer *answer)
@@ -81,9 +78,8 @@ static void on_names(void *context, const struct resolver_answer *answer)
 {
     struct dns_find *find = context;
     struct dns_word word;
-    struct strbuf values;
     size_t length = 0;
-    strbuf_init(&values, alloc_heap());
+    TEXT_BUF(values);
     dns_word(answer, find->zone, WIRE_NS, false, &word, &values);
     for (const char *at = values.text; next_value(&at, &length); at += strspn(at, " ")) {
         char *copy = find->name_count < FIND_NAMES ? strndup(at, length) : NULL;
@@ -93,7 +89,6 @@ static void on_names(void *context, const struct resolver_answer *answer)
         }
         at += length;
     }
-    strbuf_destroy(&values);
     find->pending += (unsigned)find->name_count;
     for (size_t i = 0; i < find->name_count; i++) {
         resolver_query(find->resolver, find->names[i].name, WIRE_A, on_v4, &find->names[i]);

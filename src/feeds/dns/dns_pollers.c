@@ -104,11 +104,10 @@ struct dns_poller *dns_poller_add(struct dns_record *record, enum dns_role role,
 
 static void drop(struct dns_record *record, struct dns_poller **link)
 {
-    struct dns_poller *poller = *link;
+    AUTO_FREE struct dns_poller *poller = *link;
     *link = poller->next;
     dns_server_release(record->feed, poller->server);
     free(poller->values);
-    free(poller);
 }
 
 void dns_pollers_sweep(struct dns_record *record)

@@ -10,7 +10,6 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "farshore/base/alloc.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
 #include "farshore/net/dns_wire.h"
@@ -52,9 +51,8 @@ static bool is_valid(const char *name)
 bool dns_txt_name(const struct dns_txt_naming *naming, const char *name, const char *type,
                   char out[DNS_TXT_NAME_BYTES])
 {
-    struct strbuf text;
     size_t first = strcspn(name, ".");
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     put_affix(&text, naming->prefix, type);
     if (type[0] != '\0' && !has_mark(naming->prefix) && !has_mark(naming->suffix)) {
         strbuf_printf(&text, "%s-", type);
@@ -70,7 +68,6 @@ bool dns_txt_name(const struct dns_txt_naming *naming, const char *name, const c
     for (size_t i = 0; is_good && i <= text.length; i++) {
         out[i] = (char)tolower((unsigned char)text.text[i]);
     }
-    strbuf_destroy(&text);
     return is_good;
 }
 

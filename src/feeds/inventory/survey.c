@@ -196,8 +196,7 @@ static void query_region(struct survey_link *link, size_t index, enum survey_kin
     const char *subject = kind == SURVEY_PING   ? SYS_PING
                           : kind == SURVEY_VARZ ? SYS_PING_VARZ
                                                 : SYS_PING_JSZ;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     survey_put_region(survey, index, &out);
     json_text_if_any(&out, "server_name", server);
@@ -217,7 +216,6 @@ static void query_region(struct survey_link *link, size_t index, enum survey_kin
         (void)survey_send(link, subject, body.text,
                           &(struct survey_request){.kind = kind, .region = index});
     }
-    strbuf_destroy(&body);
 }
 
 /* Ping a region's servers through the next connection; false when all were tried. */
@@ -472,7 +470,7 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
 {
     const struct nats_client_options client = {
         .name = SURVEY_CONNECTION_NAME, .max_msgs = MAX_MSGS, .max_bytes = MAX_BYTES};
-    struct survey *survey = calloc(1, sizeof(*survey));
+    AUTO_FREE struct survey *survey = calloc(1, sizeof(*survey));
     if (survey == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
@@ -499,6 +497,5 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
     nats_queue_close(survey->queue);
     (void)nats_client_close(survey->client, CLOSE_MS);
     free(survey->links);
-    free(survey);
     return facts->has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : ST_OK;
 }

@@ -26,12 +26,10 @@
 
 const char *survey_copy_json(struct ready_facts *facts, struct json_span json)
 {
-    struct strbuf copy;
-    strbuf_init(&copy, facts->alloc);
+    TEXT_BUF_IN(copy, facts->alloc);
     strbuf_put_bytes(&copy, json.text, json.length);
     const char *text = copy.length > 0 ? ready_text(facts, copy.text) : NULL;
     facts->has_failed = facts->has_failed || copy.has_failed;
-    strbuf_destroy(&copy);
     return text;
 }
 
@@ -92,8 +90,7 @@ static const char *text_or_null(struct ready_facts *facts, const char *text)
 /* The string at a path in each element, joined by spaces. Never truncated: any may overlap. */
 static const char *join_texts(struct ready_facts *facts, struct json_span array, const char *path)
 {
-    struct strbuf joined;
-    strbuf_init(&joined, facts->alloc);
+    TEXT_BUF_IN(joined, facts->alloc);
     for (struct json_list list = json_list(array, ""); json_list_next(&list);) {
         struct json_reader in = json_reader(json_get(list.item, path));
         size_t length = json_next(&in) == JSON_STRING ? json_token_text(&in, NULL, 0) : 0;
@@ -104,7 +101,6 @@ static const char *join_texts(struct ready_facts *facts, struct json_span array,
     }
     const char *text = text_or_null(facts, joined.text);
     facts->has_failed = facts->has_failed || joined.has_failed;
-    strbuf_destroy(&joined);
     return text;
 }
 
@@ -326,12 +322,11 @@ static void add_replica(const struct jsz *jsz, const struct jsz_stream *stream)
     }
 }
 
-static void on_stream(void *context, const struct jsz_account *account, struct json_reader *in)
+static void on_stream(void *context, const struct jsz_account *, struct json_reader *in)
 {
     const struct jsz *jsz = context;
     struct jsz_stream stream;
     struct json_reader start = *in;
-    (void)account;
     if (!jsz_read_stream(in, &stream) || is_left_out(jsz->facts, stream.name)) {
         return;
     }

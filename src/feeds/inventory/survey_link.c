@@ -55,18 +55,13 @@ static void on_state(void *context, const struct nats_conn_report *report)
     }
 }
 
-static void on_message(void *context, size_t subscription, const struct nats_message *message)
+static void on_message(void *, size_t, const struct nats_message *)
 {
-    (void)context;
-    (void)subscription;
-    (void)message;
 }
 
-static void on_trouble(void *context, enum nats_fault kind, const char *text, int64_t count)
+static void on_trouble(void *context, enum nats_fault kind, const char *, int64_t)
 {
     struct subscriber *subscriber = context;
-    (void)text;
-    (void)count;
     if (kind == NATS_FAULT_PERMISSION) {
         atomic_store(&subscriber->is_denied, true);
     }
@@ -79,7 +74,7 @@ static bool open_subscriber(struct subscriber *subscriber, const struct survey_l
     for (size_t i = 0; i < subjects->length; i++) {
         subscriber->count += subjects->text[i] == '\n' ? 1 : 0;
     }
-    struct nats_subscription *rows = calloc(subscriber->count + 1, sizeof(*rows));
+    AUTO_FREE struct nats_subscription *rows = calloc(subscriber->count + 1, sizeof(*rows));
     char *rest = subjects->text;
     for (size_t i = 0; rows != NULL && i < subscriber->count; i++) {
         rows[i] = (struct nats_subscription){strsep(&rest, "\n"), 1, 1};
@@ -94,10 +89,8 @@ static bool open_subscriber(struct subscriber *subscriber, const struct survey_l
                                                           .on_state = on_state,
                                                           .on_message = on_message,
                                                           .on_trouble = on_trouble}};
-    bool is_open = rows != NULL && !subjects->has_failed &&
-                   nats_conn_open(&subscriber->conn, &options, NULL) == ST_OK;
-    free(rows);
-    return is_open;
+    return rows != NULL && !subjects->has_failed &&
+           nats_conn_open(&subscriber->conn, &options, NULL) == ST_OK;
 }
 
 /* False once the time is over. */
@@ -120,13 +113,11 @@ static void take_connz(void *context, struct json_span reply)
 /* A subscription that its own server refused would look like one that the link stopped. */
 static bool has_all_subscriptions(struct trial *trial)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     json_uint(&out, "cid", trial->subscriber.client_id);
     (void)survey_gather(trial->survey, trial->to, SYS_PING_CONNZ, &out, take_connz,
                         &trial->subscriber);
-    strbuf_destroy(&body);
     return trial->subscriber.accepted == trial->subscriber.count;
 }
 
@@ -140,16 +131,12 @@ static void take_leafz(void *context, struct json_span reply)
 
 static bool query_links(struct trial *trial)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     json_text(&out, "account", trial->account);
     json_bool(&out, "subscriptions", true);
     trial->seen = (struct leaf_sighting){0};
-    bool is_whole =
-        survey_gather(trial->survey, trial->from, SYS_PING_LEAFZ, &out, take_leafz, trial);
-    strbuf_destroy(&body);
-    return is_whole;
+    return survey_gather(trial->survey, trial->from, SYS_PING_LEAFZ, &out, take_leafz, trial);
 }
 
 /* Returns why the link's state is unknown, unless something was seen to cross; NULL: it is closed. */
@@ -198,8 +185,7 @@ static void test_direction(struct survey *survey, const char *account, size_t fr
     struct trial trial = {.survey = survey, .account = account, .from = from, .to = to};
     const struct survey_link *link = find_login(survey, to, account);
     const char *why = "the test needs a working operator.app login in this account";
-    struct strbuf subjects;
-    strbuf_init(&subjects, alloc_heap());
+    TEXT_BUF(subjects);
     leaf_test_begin(&trial.test, facts, account, &facts->regions[to], (uint64_t)clock_wall_ns());
     leaf_test_put_subjects(&trial.test, &subjects);
     if (link != NULL && open_subscriber(&trial.subscriber, link->login, &subjects)) {
@@ -220,7 +206,6 @@ static void test_direction(struct survey *survey, const char *account, size_t fr
         *row = result;
     }
     leaf_test_end(&trial.test);
-    strbuf_destroy(&subjects);
 }
 
 /* ---- the result ---- */
@@ -252,7 +237,6 @@ void survey_test_link(struct survey *survey)
 {
     struct ready_facts *facts = survey->facts;
     const char *account = NULL;
-    struct strbuf value;
     for (uint32_t at = 0; (account = leaf_next_account(facts, &at)) != NULL;) {
         for (size_t from = 0; from < facts->region_count; from++) {
             for (size_t to = 0; to < facts->region_count; to++) {
@@ -266,7 +250,7 @@ void survey_test_link(struct survey *survey)
     if (leaf_state_of(facts) == LEAF_UNKNOWN || survey_is_stopping(survey)) {
         return;
     }
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(value);
     leaf_result_print(facts, clock_wall_ns(), &value);
     for (size_t i = 0; i < facts->region_count; i++) {
         if (facts->regions[i].domain != NULL &&
@@ -274,5 +258,4 @@ void survey_test_link(struct survey *survey)
             facts->leaf.unstored = facts->regions[i].name;
         }
     }
-    strbuf_destroy(&value);
 }

@@ -83,15 +83,13 @@ void survey_look_up_accounts(struct survey *survey, bool again)
         if (view == NULL) {
             continue;
         }
-        struct strbuf body;
-        strbuf_init(&body, survey->facts->alloc);
+        TEXT_BUF_IN(body, survey->facts->alloc);
         account_connz_request(link->client_id, &body);
         if (!body.has_failed &&
             survey_send(view, SYS_PING_CONNZ, body.text,
                         &(struct survey_request){.kind = SURVEY_CONNZ, .about = link})) {
             link->lookups = again ? 2 : 1;
         }
-        strbuf_destroy(&body);
     }
 }
 

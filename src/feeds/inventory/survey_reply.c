@@ -9,7 +9,6 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/login_refusal.h"
 #include "farshore/core/formats/permission.h"

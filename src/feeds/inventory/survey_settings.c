@@ -236,8 +236,7 @@ static void send_to_region(struct rounds *rounds, struct tag tag, const char *ac
                                                  .tag = &tag,
                                                  .tag_bytes = sizeof(tag),
                                                  .send_wait_ns = NS_PER_S};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     survey_put_region(survey, tag.region, &out);
     json_text_if_any(&out, "account", account);
@@ -254,7 +253,6 @@ static void send_to_region(struct rounds *rounds, struct tag tag, const char *ac
                  is_sent        ? READY_ALL_REPLIED
                  : link == NULL ? READY_NOT_ALLOWED
                                 : READY_SOME_SILENT);
-    strbuf_destroy(&body);
 }
 
 static void send_to_all(struct rounds *rounds, enum survey_topic topic, const char *account)

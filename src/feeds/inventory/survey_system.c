@@ -30,18 +30,16 @@ static enum tri search_region(struct survey *survey, size_t region)
 {
     const struct survey_link *link = survey->asked[region].way;
     struct search search = {0};
-    struct strbuf body;
     if (link == NULL || link->system_account[0] == '\0' || link->is_connz_denied ||
         (link->publish != NULL &&
          !permission_allows(json_span_text(link->publish), SYS_PING_CONNZ))) {
         return TRI_UNKNOWN;
     }
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     json_text(&out, "acc", link->system_account);
     json_int(&out, "limit", CONNECTIONS_MOST);
     bool is_whole = survey_gather(survey, region, SYS_PING_CONNZ, &out, take_connections, &search);
-    strbuf_destroy(&body);
     return search.is_found ? TRI_YES : is_whole && !search.is_cut ? TRI_NO : TRI_UNKNOWN;
 }
 

@@ -100,20 +100,18 @@ static void take_connection(const struct survey_users *users, struct json_span c
                             bool may_show_token)
 {
     char name[SURVEY_TEXT_BYTES] = "";
-    struct strbuf claims;
     (void)json_get_text(connection, "name", name, sizeof(name));
     if (strncmp(name, "farshore ", 9) == 0 || strncmp(name, "farshore/", 9) == 0 ||
         json_is_text(connection, "kind", "Leafnode")) {
         return;
     }
-    strbuf_init(&claims, users->facts->alloc);
+    TEXT_BUF_IN(claims, users->facts->alloc);
     decode_claims(connection, &claims);
     if (!json_get_text(json_span_buf(&claims), "name", name, sizeof(name)) && !may_show_token) {
         (void)json_get_text(connection, "authorized_user", name, sizeof(name));
     }
     add_user(users, name[0] != '\0' ? name : "(unnamed)",
              find_publish(users, json_span_buf(&claims)));
-    strbuf_destroy(&claims);
 }
 
 void survey_take_users(void *context, struct json_span reply)
@@ -161,8 +159,7 @@ static void list_users(struct survey *survey, size_t region, const char *account
 {
     struct survey_users users = {
         .facts = survey->facts, .account = account, .region = survey->facts->regions[region].name};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     json_text(&out, "account", account);
     (void)survey_gather(survey, region, SYS_PING_ACCOUNTZ, &out, take_account, &users);
@@ -174,7 +171,6 @@ static void list_users(struct survey *survey, size_t region, const char *account
     if (!survey_gather(survey, region, SYS_PING_CONNZ, &out, survey_take_users, &users)) {
         add_user(&users, NULL, (struct json_span){0});
     }
-    strbuf_destroy(&body);
 }
 
 void survey_list_users(struct survey *survey)

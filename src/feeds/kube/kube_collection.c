@@ -80,14 +80,11 @@ static void put_path(struct strbuf *path, const struct kube_collection *collecti
 }
 
 /* Every request is sent from this timer, so that even a failure to send is reported from the loop. */
-static void on_send(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_send(struct ev_loop *, ev_timer *timer, int)
 {
     struct kube_collection *collection = timer->data;
     struct kube_feed *feed = feed_of(collection);
-    struct strbuf path;
-    (void)loop;
-    (void)events;
-    strbuf_init(&path, alloc_heap());
+    TEXT_BUF(path);
     put_path(&path, collection);
     int64_t watch_ns = collection->task == KUBE_TASK_WATCH ? collection->watch_s * NS_PER_S : 0;
     struct kube_request request = {.method = KUBE_GET,
@@ -97,7 +94,6 @@ static void on_send(struct ev_loop *loop, ev_timer *timer, int events)
     bool is_sent = !path.has_failed && !collection->next_page.has_failed &&
                    kube_async_get(feed->async, &request, on_response, collection, &collection->call,
                                   NULL) == ST_OK;
-    strbuf_destroy(&path);
     if (!is_sent) {
         fail_task(collection, "out of memory");
     }
@@ -274,12 +270,10 @@ static void decode_item(struct kube_collection *collection)
     }
 }
 
-void kube_collection_decode(struct ev_loop *loop, ev_timer *timer, int events)
+void kube_collection_decode(struct ev_loop *, ev_timer *timer, int)
 {
     struct kube_feed *feed = timer->data;
     int64_t until_ns = clock_mono_ns() + DECODE_BUDGET_NS;
-    (void)loop;
-    (void)events;
     while (feed->decode_queue != NULL) {
         decode_item(feed->decode_queue->collection);
         if (clock_mono_ns() >= until_ns) {

@@ -128,11 +128,9 @@ static void on_discovery(void *context, const struct kube_response *response)
     }
 }
 
-static void on_interval(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_interval(struct ev_loop *, ev_timer *timer, int)
 {
     struct kube_feed *feed = timer->data;
-    (void)loop;
-    (void)events;
     kube_feed_set_timer(feed, timer, feed->options.interval_ns);
     get(feed, "/readyz", on_health, &feed->health_call);
     get(feed, "/apis", on_discovery, &feed->discovery_call);
@@ -141,30 +139,28 @@ static void on_interval(struct ev_loop *loop, ev_timer *timer, int events)
     }
 }
 
+DEFINE_AUTO(kube_feed_close, struct kube_feed *)
+
 enum fs_status kube_feed_open(struct kube_feed **out, const struct kube_feed_options *options,
                               struct err *err)
 {
-    struct kube_feed *feed = calloc(1, sizeof(*feed));
+    AUTO(kube_feed_close_at) struct kube_feed *feed = calloc(1, sizeof(*feed));
     if (feed == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     feed->options = *options;
     feed->warning = kube_warning(options->client);
     ev_init(&feed->timer, on_interval);
     ev_init(&feed->decode_timer, kube_collection_decode);
     feed->timer.data = feed->decode_timer.data = feed;
-    enum fs_status status = kube_async_open(&feed->async, options->loop, options->client, err);
-    for (enum kube_kind kind = 0; kind < KUBE_KINDS && status == ST_OK; kind++) {
+    TRY(kube_async_open(&feed->async, options->loop, options->client, err));
+    for (enum kube_kind kind = 0; kind < KUBE_KINDS; kind++) {
         if (!kube_poller_open(&feed->pollers[kind], feed, kind)) {
-            status = err_set(err, ST_NO_MEMORY, "out of memory");
+            return err_no_memory(err);
         }
     }
-    if (status != ST_OK) {
-        kube_feed_close(feed);
-        return status;
-    }
     kube_feed_set_timer(feed, &feed->timer, 0);
-    *out = feed;
+    *out = TAKE(feed);
     return ST_OK;
 }
 

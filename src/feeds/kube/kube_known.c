@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "farshore/base/hash.h"
+#include "farshore/base/scope.h"
 #include "farshore/core/events/events_kube.h"
 
 #define FIRST_BUCKETS 16
@@ -88,10 +89,9 @@ enum kube_known_change kube_known_put(struct kube_known *known, const char *name
 
 static void unlink_entry(struct kube_known *known, struct kube_known_entry **link)
 {
-    struct kube_known_entry *entry = *link;
+    AUTO_FREE struct kube_known_entry *entry = *link;
     *link = entry->next;
     known->count--;
-    free(entry);
 }
 
 bool kube_known_remove(struct kube_known *known, const char *namespace, const char *name)

@@ -204,11 +204,9 @@ void kube_poller_task_done(struct kube_collection *collection, enum kube_task ta
     }
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
     struct kube_poller *poller = timer->data;
-    (void)loop;
-    (void)events;
     if (poller->phase == KUBE_PHASE_BEFORE_WATCH) {
         begin_watching(poller);
     } else {

@@ -44,7 +44,7 @@ static void put_old(void *context, const struct event *event)
 void ends_value_print(const char *old, size_t old_bytes, const struct evt_stream_end *ends,
                       size_t count, const char *host, struct strbuf *out)
 {
-    struct state_parts *parts = calloc(1, sizeof(*parts));
+    AUTO_FREE struct state_parts *parts = calloc(1, sizeof(*parts));
     struct state_head head;
     const char *body = NULL;
     if (parts == NULL) {
@@ -67,5 +67,4 @@ void ends_value_print(const char *old, size_t old_bytes, const struct evt_stream
     text_copy(head.writer, sizeof(head.writer), host);
     state_parts_print(parts, 0, &head, out);
     state_parts_end(parts);
-    free(parts);
 }

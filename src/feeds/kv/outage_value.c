@@ -17,7 +17,7 @@
 bool outage_value_print(const struct model *model, const char *host, int64_t max_payload,
                         struct strbuf *out)
 {
-    struct state_parts *parts = calloc(1, sizeof(*parts));
+    AUTO_FREE struct state_parts *parts = calloc(1, sizeof(*parts));
     struct state_head head = {.at_ns = model_at_ns(model)};
     if (parts == NULL) {
         out->has_failed = true;
@@ -32,6 +32,5 @@ bool outage_value_print(const struct model *model, const char *host, int64_t max
     text_copy(head.writer, sizeof(head.writer), host);
     state_parts_print(parts, 0, &head, out);
     state_parts_end(parts);
-    free(parts);
     return is_whole;
 }

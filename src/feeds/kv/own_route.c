@@ -62,19 +62,16 @@ static void update_route(struct own_route *route, bool has_changed)
     }
 }
 
-static void on_time_poll(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_time_poll(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     update_route(timer->data, false);
 }
 
-static void on_state(void *context, struct nats_link *nats, const struct nats_link_status *status)
+static void on_state(void *, struct nats_link *nats, const struct nats_link_status *status)
 {
     struct own_route_link *link = nats->context;
     struct own_route *route = link->route;
     bool was_up = link->is_up;
-    (void)context;
     link->is_up = status->state == CONN_UP;
     link->is_denied = link->is_denied && !link->is_up; /* the login may have changed */
     link->max_payload = status->max_payload;

@@ -37,7 +37,7 @@ static void put_run_event(void *context, const struct event *event)
 void run_value_print(const struct model *model, const char *host, const struct evt_run *end,
                      struct strbuf *out)
 {
-    struct state_parts *parts = calloc(1, sizeof(*parts));
+    AUTO_FREE struct state_parts *parts = calloc(1, sizeof(*parts));
     struct state_head head = {.at_ns = clock_wall_ns()};
     if (parts == NULL) {
         return;
@@ -50,5 +50,4 @@ void run_value_print(const struct model *model, const char *host, const struct e
         state_parts_print(parts, 0, &head, out);
     }
     state_parts_end(parts);
-    free(parts);
 }

@@ -22,6 +22,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/lock_value.h"
 #include "farshore/core/util/json_decode.h"
@@ -183,7 +184,7 @@ void run_watch_read_outage(const char *text, size_t length, int64_t wall_ns, int
     read_events(text, length, wall_ns, most_ns, &(struct event_sink){&own, put_outage});
 }
 
-void run_watch_read_moves(const char *text, size_t length, int64_t wall_ns, int64_t most_ns,
+void run_watch_read_moves(const char *text, size_t length, int64_t, int64_t,
                           const struct event_sink *out)
 {
     static const char *const keys[] = {"verb",        "from",   "to",    "account",
@@ -191,8 +192,6 @@ void run_watch_read_moves(const char *text, size_t length, int64_t wall_ns, int6
     char raw[STREAM_NAME_BYTES], clean[ARRAY_COUNT(keys)][STREAM_NAME_BYTES];
     struct event event = {.type = EVT_MOVE};
     int64_t count = 0;
-    (void)wall_ns;
-    (void)most_ns;
     for (struct json_list rows = json_list(json_span(text, length), "moves");
          count < MOVES_MOST && json_list_object(&rows); count++) {
         for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
@@ -303,11 +302,9 @@ static void send_polls(struct run_watch *watch, int64_t now_ns)
     }
 }
 
-static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_tick(struct ev_loop *, ev_timer *timer, int)
 {
     struct run_watch *watch = timer->data;
-    (void)loop;
-    (void)events;
     send_polls(watch, clock_mono_ns());
     own_route_tick(&watch->route);
 }
@@ -409,7 +406,7 @@ static void on_reply(void *context, const struct nats_reply *reply)
         return;
     }
     struct key_poll *key_poll = &watch->polls[index];
-    pthread_mutex_lock(&twins_mutex);
+    LOCK_SCOPE(&twins_mutex);
     const struct reply_summary summary = {
         .which = (enum run_question)index,
         .answer = message->status == 0           ? ANSWER_VALUE
@@ -432,7 +429,6 @@ static void on_reply(void *context, const struct nats_reply *reply)
         }
     }
     nats_reply_post(reply, &summary, sizeof(summary));
-    pthread_mutex_unlock(&twins_mutex);
 }
 
 /* ---- open and close ---- */
@@ -530,12 +526,11 @@ bool run_watch_put_outage(struct run_watch *watch, const struct model *model, co
 {
     unsigned tag = PUT_OUTAGE;
     char expected[NUMBER_TEXT_BYTES];
-    struct strbuf text;
     watch = find_outage_watch(watch);
     if (watch == NULL || watch->is_view || watch->is_put_denied) {
         return true;
     }
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     bool is_whole = outage_value_print(model, host, watch->max_payload, &text);
     (void)number_print_u64(expected, watch->outage_seq);
     const struct nats_header header = {"Nats-Expected-Last-Subject-Sequence", expected};
@@ -546,7 +541,6 @@ bool run_watch_put_outage(struct run_watch *watch, const struct model *model, co
                 .subject = OUTAGE_KEY, .body = text.text, .headers = &header, .header_count = 1},
             &(struct nats_request_options){.tag = &tag, .tag_bytes = sizeof(tag)});
     }
-    strbuf_destroy(&text);
     return is_whole;
 }
 
@@ -585,11 +579,11 @@ enum fs_status run_watch_close(struct run_watch *watch, int wait_ms)
     if (watch == NULL) {
         return ST_OK;
     }
-    struct run_watch *twin = watch->twin;
+    AUTO_FREE struct run_watch *twin = watch->twin;
     run_watch_stop(watch);
     enum fs_status status = nats_client_close(watch->route.client, wait_ms);
     enum fs_status other = twin != NULL ? nats_client_close(twin->route.client, wait_ms) : ST_OK;
-    free(twin);
     free(watch);
-    return status != ST_OK ? status : other;
+    TRY(status);
+    return other;
 }

@@ -69,7 +69,7 @@ static bool has_line(const char *lines, const char *line)
 /* The observer's part. It emits what the value before lacked. */
 static void emit_new(struct state_store *store, const char *stored)
 {
-    struct event_texts *texts = malloc(sizeof(*texts));
+    AUTO_FREE struct event_texts *texts = malloc(sizeof(*texts));
     struct event event;
     if (texts == NULL) {
         return;
@@ -83,7 +83,6 @@ static void emit_new(struct state_store *store, const char *stored)
     }
     strbuf_reset(&store->marks.taken);
     strbuf_put(&store->marks.taken, stored);
-    free(texts);
 }
 
 /* A console's part. A mark stays unsent until it has been read back. */
@@ -111,7 +110,7 @@ static void append_unsent(struct state_store *store, const char *stored, uint64_
 void state_marks_answered(struct state_store *store, const struct state_answer *answer)
 {
     pthread_mutex_lock(&store->mutex);
-    char *read = store->marks_read;
+    AUTO_FREE char *read = store->marks_read;
     store->marks_read = NULL;
     pthread_mutex_unlock(&store->mutex);
     const char *stored = answer->result == STATE_ABSENT ? "" : read;
@@ -122,5 +121,4 @@ void state_marks_answered(struct state_store *store, const struct state_answer *
             append_unsent(store, stored, answer->seq);
         }
     }
-    free(read);
 }

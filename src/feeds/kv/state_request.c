@@ -17,8 +17,8 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/stream_message.h"
 #include "farshore/core/util/wide.h"
@@ -157,10 +157,9 @@ static int64_t heartbeat_age(struct state_heartbeat *word, uint64_t seq, int64_t
 static void save_lines(struct state_store *store, char **slot, const char *body, size_t length)
 {
     char *copy = strndup(body, length);
-    pthread_mutex_lock(&store->mutex);
+    LOCK_SCOPE(&store->mutex);
     free(*slot);
     *slot = copy;
-    pthread_mutex_unlock(&store->mutex);
 }
 
 /* Each key accepts only its own event types; otherwise its writer could forge a local run. */

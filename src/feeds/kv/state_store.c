@@ -34,12 +34,10 @@ static void notify_ready(struct state_store *store, int64_t now_ns)
     }
 }
 
-static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_tick(struct ev_loop *, ev_timer *timer, int)
 {
     struct state_store *store = timer->data;
     int64_t now_ns = clock_mono_ns();
-    (void)loop;
-    (void)events;
     if (store->has_changed_source) {
         store->has_changed_source = false;
         nats_client_expire_all(store->route.client);
@@ -258,13 +256,10 @@ bool state_put_parts(struct state_store *store, enum state_key key, int64_t expe
 {
     struct state_head head = {
         .format = STATE_FORMAT, .at_ns = clock_wall_ns(), .started_ns = store->started_ns};
-    struct strbuf text;
     text_copy(head.writer, sizeof(head.writer), store->host);
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     state_parts_print(&store->parts, 0, &head, &text);
-    bool is_sent = !text.has_failed && state_put(store, key, 1, text.text, expected);
-    strbuf_destroy(&text);
-    return is_sent;
+    return !text.has_failed && state_put(store, key, 1, text.text, expected);
 }
 
 void state_store_acknowledge(struct state_store *store, const char *by, int64_t until_ns)
@@ -298,7 +293,7 @@ enum fs_status state_store_close(struct state_store *store, int wait_ms)
     while (store != NULL) {
         struct state_store *next = store->next;
         enum fs_status own = nats_client_close(store->route.client, wait_ms);
-        status = status == ST_OK ? own : status;
+        status = status_first(status, own);
         state_parts_end(&store->parts);
         strbuf_destroy(&store->history);
         strbuf_destroy(&store->marks.unsent);

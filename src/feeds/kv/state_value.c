@@ -61,8 +61,7 @@ void state_parts_put(struct state_parts *parts, const char *line, size_t length)
 static void put_event(void *context, const struct event *event)
 {
     struct state_parts *parts = context;
-    struct strbuf line;
-    strbuf_init(&line, alloc_heap());
+    TEXT_BUF(line);
     event_encode(event, &line);
     strbuf_put_char(&line, '\n');
     if (line.has_failed) {
@@ -70,7 +69,6 @@ static void put_event(void *context, const struct event *event)
     } else {
         state_parts_put(parts, line.text, line.length);
     }
-    strbuf_destroy(&line);
 }
 
 struct event_sink state_parts_sink(struct state_parts *parts)
@@ -140,7 +138,8 @@ enum fs_status state_read_head(const char *text, size_t length, struct state_hea
 enum fs_status state_read_body(const char *body, size_t length, int64_t passed_ns,
                                const struct event_sink *out, int64_t *unread)
 {
-    struct event_texts *texts = malloc(sizeof(*texts)); /* too large for a library's thread */
+    AUTO_FREE struct event_texts *texts =
+        malloc(sizeof(*texts)); /* too large for a library's thread */
     const char *end = body + length;
     int64_t passed_over = 0;
     if (texts == NULL) {
@@ -159,7 +158,6 @@ enum fs_status state_read_body(const char *body, size_t length, int64_t passed_n
         }
         body = next;
     }
-    free(texts);
     if (unread != NULL) {
         *unread = passed_over;
     }

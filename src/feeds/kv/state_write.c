@@ -175,8 +175,7 @@ static void encode_key(struct state_store *store, enum state_key key)
 
 static bool put_part(struct state_store *store)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     state_parts_print(&store->parts, store->next_part, &store->head, &text);
     int64_t expected = store->next_key == STATE_OBSERVER ? (int64_t)store->own_seq : -1;
     bool is_sent = !text.has_failed && state_put(store, store->next_key, (int)store->next_part + 1,
@@ -191,7 +190,6 @@ static bool put_part(struct state_store *store)
     } else {
         store->bulk_bytes += sent_bytes;
     }
-    strbuf_destroy(&text);
     return is_sent;
 }
 
@@ -234,7 +232,7 @@ static bool are_positions_due(const struct state_store *store, int64_t now_ns)
 static void take_history(struct state_store *store)
 {
     pthread_mutex_lock(&store->mutex);
-    char *before = store->history_read;
+    AUTO_FREE char *before = store->history_read;
     store->history_read = NULL;
     pthread_mutex_unlock(&store->mutex);
     if (before != NULL) {
@@ -244,7 +242,6 @@ static void take_history(struct state_store *store)
         strbuf_put(&whole, store->history.text);
         strbuf_destroy(&store->history);
         store->history = whole;
-        free(before);
     }
 }
 

@@ -13,6 +13,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/client_census.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/util/wide.h"
@@ -42,8 +43,7 @@ static bool send_page(struct feed_region *region, int64_t now_ns)
                                                  .timeout_ns = PAGE_TIMEOUT_NS,
                                                  .tag = &request,
                                                  .tag_bytes = sizeof(request)};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     feed_put_filter(&out, region);
     json_int(&out, "offset", round->pages * round->limit);
@@ -54,7 +54,6 @@ static bool send_page(struct feed_region *region, int64_t now_ns)
     bool is_sent = !body.has_failed && region->via != FEED_NO_REGION &&
                    nats_request_send(&region->feed->regions[region->via].link, &message, &options,
                                      NULL) == ST_OK;
-    strbuf_destroy(&body);
     round->pages++;
     round->sent_ns = now_ns;
     return is_sent;
@@ -83,7 +82,7 @@ static void end_round(struct feed_region *region, bool is_partial, int64_t now_n
 {
     struct feed_clients *round = &region->clients;
     pthread_mutex_lock(&region->feed->clients_mutex);
-    struct client_census *census = round->census;
+    AUTO_FREE struct client_census *census = round->census;
     bool has_reply = round->total >= 0;
     round->census = NULL;
     pthread_mutex_unlock(&region->feed->clients_mutex);
@@ -91,7 +90,6 @@ static void end_round(struct feed_region *region, bool is_partial, int64_t now_n
     if (has_reply) {
         emit_census(region, census, is_partial);
     }
-    free(census);
 }
 
 static void begin_round(struct feed_region *region, int64_t now_ns)
@@ -183,7 +181,7 @@ void feed_clients_take_vars(struct nats_feed *feed, const struct nats_message *m
 void feed_clients_take_page(struct feed_region *region, uint64_t page_id, struct json_span data)
 {
     struct feed_clients *round = &region->clients;
-    pthread_mutex_lock(&region->feed->clients_mutex);
+    LOCK_SCOPE(&region->feed->clients_mutex);
     int64_t total = round->census != NULL && round->page_id == page_id
                         ? census_add_page(round->census, data, region->feed->system_account)
                         : -1;
@@ -191,5 +189,4 @@ void feed_clients_take_page(struct feed_region *region, uint64_t page_id, struct
         round->replies++;
         round->total = wide_later(round->total, total);
     }
-    pthread_mutex_unlock(&region->feed->clients_mutex);
 }

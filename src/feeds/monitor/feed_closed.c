@@ -12,6 +12,7 @@
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
 #include "feed_impl.h"
 #include "feeds/decode/decode.h"
@@ -52,12 +53,11 @@ static void count_closed(struct feed_closed *closed, const struct census_closed 
 void feed_closed_take(struct nats_feed *feed, const struct nats_message *message)
 {
     struct census_closed client;
-    pthread_mutex_lock(&feed->clients_mutex);
+    LOCK_SCOPE(&feed->clients_mutex);
     if (census_read_closed(json_span(message->data, message->length), feed->system_account,
                            &client)) {
         count_closed(&feed->closed, &client);
     }
-    pthread_mutex_unlock(&feed->clients_mutex);
 }
 
 void feed_closed_emit(struct nats_feed *feed)

@@ -14,6 +14,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/connections.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/util/json_out.h"
@@ -59,8 +60,7 @@ static void send_request(struct feed_region *region, int via, const char *sort)
                                                  .timeout_ns = CONNECTIONS_POLL_NS,
                                                  .tag = &request,
                                                  .tag_bytes = sizeof(request)};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     feed_put_filter(&out, region);
     json_text(&out, "sort", sort);
@@ -71,7 +71,6 @@ static void send_request(struct feed_region *region, int via, const char *sort)
         const struct nats_outgoing message = {.subject = SYS_PING_CONNZ, .body = body.text};
         (void)nats_request_send(&region->feed->regions[via].link, &message, &options, NULL);
     }
-    strbuf_destroy(&body);
 }
 
 static void send_requests(struct nats_feed *feed, int64_t now_ns)
@@ -178,7 +177,7 @@ void feed_connections_take_reply(struct feed_region *connection, const struct fe
         feed_clients_take_page(&feed->regions[request->region], request->clients_page, reply.data);
         return;
     }
-    pthread_mutex_lock(&feed->mutex);
+    LOCK_SCOPE(&feed->mutex);
     struct feed_connections *poll = feed->connections;
     poll->reply_ns[request->region] = message->mono_ns;
     if (!connections_merge(&poll->table, &reply.server, reply.data, request->only_pending,
@@ -191,5 +190,4 @@ void feed_connections_take_reply(struct feed_region *connection, const struct fe
                        "Incomplete: CONNZ failed on %s: %s", server, error);
         poll->error_ns = message->mono_ns;
     }
-    pthread_mutex_unlock(&feed->mutex);
 }

@@ -197,16 +197,12 @@ static bool request_from_server(struct feed_region *region, const struct feed_li
                                          .busy_ns = atomic_load(&route->busy_ns)};
     const struct nats_request_options options = {
         .replies = NATS_REPLIES_MANY, .tag = &request, .tag_bytes = sizeof(request)};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT("server_name", server->name), JSON_BOOL("exact_match", true),
              JSON_BOOL("accounts", true), JSON_BOOL("streams", true), JSON_BOOL("config", true),
              JSON_BOOL("consumer", true), JSON_INT("limit", FEED_ACCOUNTS));
     const struct nats_outgoing message = {.subject = SYS_PING_JSZ, .body = body.text};
-    bool is_sent =
-        !body.has_failed && nats_request_send(&route->link, &message, &options, NULL) == ST_OK;
-    strbuf_destroy(&body);
-    return is_sent;
+    return !body.has_failed && nats_request_send(&route->link, &message, &options, NULL) == ST_OK;
 }
 
 void feed_consumers_continue(struct feed_region *region)

@@ -13,6 +13,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/client_census.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/util/wide.h"
@@ -113,8 +114,7 @@ static void begin_round(struct feed_region *region, int64_t now_ns)
                                                  .timeout_ns = TIMEOUT_NS,
                                                  .tag = &request,
                                                  .tag_bytes = sizeof(request)};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     feed_put_filter(&out, region);
     json_close(&out, '}');
@@ -122,7 +122,6 @@ static void begin_round(struct feed_region *region, int64_t now_ns)
         const struct nats_outgoing message = {.subject = SYS_PING_LEAFZ, .body = body.text};
         (void)nats_request_send(&region->feed->regions[region->via].link, &message, &options, NULL);
     }
-    strbuf_destroy(&body);
 }
 
 /* Until another region has replied, its servers would pass for edges, and stay in the baseline. */
@@ -175,7 +174,7 @@ bool feed_edges_note_denial(struct feed_region *connection, const char *subject)
 void feed_edges_take_reply(struct feed_region *region, uint64_t round_id, struct json_span data)
 {
     struct feed_edges *round = &region->edges;
-    pthread_mutex_lock(&region->feed->clients_mutex);
+    LOCK_SCOPE(&region->feed->clients_mutex);
     int64_t count = round->census != NULL && round->round == round_id
                         ? census_add_edges(round->census, data, region->feed->system_account,
                                            round->may_have_link ? feed_is_server : NULL, region)
@@ -184,5 +183,4 @@ void feed_edges_take_reply(struct feed_region *region, uint64_t round_id, struct
         round->replies++;
         round->connections += count;
     }
-    pthread_mutex_unlock(&region->feed->clients_mutex);
 }

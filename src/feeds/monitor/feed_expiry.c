@@ -80,14 +80,10 @@ static bool send_request(struct feed_region *route, const char *key)
                                                  .timeout_ns = TIMEOUT_NS,
                                                  .tag = &request,
                                                  .tag_bytes = sizeof(request)};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT("account", key));
     const struct nats_outgoing message = {.subject = SYS_PING_ACCOUNTZ, .body = body.text};
-    bool is_sent =
-        !body.has_failed && nats_request_send(&route->link, &message, &options, NULL) == ST_OK;
-    strbuf_destroy(&body);
-    return is_sent;
+    return !body.has_failed && nats_request_send(&route->link, &message, &options, NULL) == ST_OK;
 }
 
 void feed_expiry_poll(struct nats_feed *feed, int64_t now_ns)

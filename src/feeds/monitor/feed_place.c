@@ -11,20 +11,19 @@
 #include <strings.h>
 
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "feed_impl.h"
 
 void feed_place_connected(struct feed_region *region, const char *server_id)
 {
-    pthread_mutex_lock(&region->feed->mutex);
+    LOCK_SCOPE(&region->feed->mutex);
     text_copy(region->single.connected_id, sizeof(region->single.connected_id), server_id);
-    pthread_mutex_unlock(&region->feed->mutex);
 }
 
 bool feed_place_single(struct feed_region *region, char name[FEED_NAME_BYTES])
 {
-    pthread_mutex_lock(&region->feed->mutex);
+    LOCK_SCOPE(&region->feed->mutex);
     text_copy(name, FEED_NAME_BYTES, region->single.name);
-    pthread_mutex_unlock(&region->feed->mutex);
     return name[0] != '\0';
 }
 

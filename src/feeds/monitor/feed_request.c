@@ -125,7 +125,6 @@ static bool send_request(struct feed_region *region, int via, enum ask_kind kind
     struct nats_feed *feed = region->feed;
     struct feed_region *route = &feed->regions[via];
     char subject[64];
-    struct strbuf body;
     struct feed_request request = {
         .region = region->index,
         .kind = kind,
@@ -144,7 +143,7 @@ static bool send_request(struct feed_region *region, int via, enum ask_kind kind
         .tag = &request,
         .tag_bytes = sizeof(request)};
     (void)snprintf(subject, sizeof(subject), SYS_PING ".%s", endpoint(kind));
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     bool is_written = write_body(&body, region, &request);
     const struct nats_outgoing message = {.subject = subject, .body = body.text};
     bool is_queued =
@@ -156,7 +155,6 @@ static bool send_request(struct feed_region *region, int via, enum ask_kind kind
         feed_route_asked(region, via, now_ns);
         feed->sink.put(feed->sink.context, &event);
     }
-    strbuf_destroy(&body);
     return is_queued;
 }
 

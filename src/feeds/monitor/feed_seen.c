@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "farshore/base/hash.h"
+#include "farshore/base/thread.h"
 #include "feed_impl.h"
 
 #define ORIGINS_MIN 64
@@ -19,7 +20,7 @@
 static uint64_t note_number(struct nats_feed *feed, uint64_t series, uint64_t seq)
 {
     uint64_t hash = hash_finish(series) | 1, before = 0;
-    pthread_mutex_lock(&feed->mutex);
+    LOCK_SCOPE(&feed->mutex);
     for (size_t i = 0; i < FEED_PUSHERS; i++) {
         struct pusher *pusher = &feed->pushers[(hash + i) % FEED_PUSHERS];
         if (pusher->server == 0) {
@@ -35,7 +36,6 @@ static uint64_t note_number(struct nats_feed *feed, uint64_t series, uint64_t se
             memset(feed->pushers, 0, sizeof(feed->pushers));
         }
     }
-    pthread_mutex_unlock(&feed->mutex);
     return before;
 }
 
@@ -58,14 +58,13 @@ bool feed_is_new_advisory(struct nats_feed *feed, uint64_t identity)
     if (identity == 0) {
         return true;
     }
-    pthread_mutex_lock(&feed->mutex);
+    LOCK_SCOPE(&feed->mutex);
     for (size_t i = 0; i < FEED_ADVISORIES && is_new; i++) {
         is_new = feed->advisories[i] != identity;
     }
     if (is_new) {
         feed->advisories[feed->next_advisory++ % FEED_ADVISORIES] = identity;
     }
-    pthread_mutex_unlock(&feed->mutex);
     return is_new;
 }
 
@@ -120,25 +119,22 @@ static bool grow_origins(struct nats_feed *feed)
 void feed_add_origin(struct nats_feed *feed, const char *account, const char *stream)
 {
     uint64_t hash = origin_hash(account, stream);
-    pthread_mutex_lock(&feed->mutex);
+    LOCK_SCOPE(&feed->mutex);
     bool has_room = 2 * (feed->origin_count + 1) <= feed->origin_capacity || grow_origins(feed);
     if (has_room) {
         uint64_t *slot = origin_slot(feed->origins, feed->origin_capacity, hash);
         feed->origin_count += *slot == 0 ? 1 : 0;
         *slot = hash;
     }
-    pthread_mutex_unlock(&feed->mutex);
 }
 
 bool feed_is_origin(void *context, const char *account, const char *stream)
 {
     struct nats_feed *feed = context;
     uint64_t hash = origin_hash(account, stream);
-    pthread_mutex_lock(&feed->mutex);
-    bool is_origin = feed->origin_capacity > 0 &&
-                     *origin_slot(feed->origins, feed->origin_capacity, hash) == hash;
-    pthread_mutex_unlock(&feed->mutex);
-    return is_origin;
+    LOCK_SCOPE(&feed->mutex);
+    return feed->origin_capacity > 0 &&
+           *origin_slot(feed->origins, feed->origin_capacity, hash) == hash;
 }
 
 /* ---- servers: in the same set, under an account that cannot exist ---- */

@@ -268,10 +268,8 @@ static void on_error(void *context, struct nats_link *link, const struct nats_er
 
 /* ---- open ---- */
 
-static void on_tick(struct ev_loop *loop, struct ev_timer *timer, int revents)
+static void on_tick(struct ev_loop *, struct ev_timer *timer, int)
 {
-    (void)loop;
-    (void)revents;
     feed_send_due(timer->data);
     feed_expiry_poll(timer->data, clock_mono_ns());
     feed_closed_emit(timer->data);
@@ -301,10 +299,8 @@ static enum fs_status open_client(struct nats_feed *feed, struct err *err)
     return nats_client_open(&feed->client, &options, err);
 }
 
-static void on_meta_poll(struct ev_loop *loop, struct ev_timer *timer, int revents)
+static void on_meta_poll(struct ev_loop *, struct ev_timer *timer, int)
 {
-    (void)loop;
-    (void)revents;
     feed_send_meta(timer->data);
 }
 
@@ -337,10 +333,7 @@ static enum fs_status open_regions(struct nats_feed *feed, const struct nats_fee
     }
     for (size_t i = 0; i < options->region_count; i++) {
         if (options->regions[i].url_count > 0) {
-            enum fs_status status = open_connection(&feed->regions[i], &options->regions[i], err);
-            if (status != ST_OK) {
-                return status;
-            }
+            TRY(open_connection(&feed->regions[i], &options->regions[i], err));
         }
     }
     return ST_OK;

@@ -93,13 +93,11 @@ static void on_done(void *context, const struct http_answer *answer)
     post(probe, &word);
 }
 
-static void on_begin(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_begin(struct ev_loop *, ev_timer *timer, int)
 {
     struct probe *probe = timer->data;
     struct err err = {0};
     char url[ADDRESS_BYTES];
-    (void)loop;
-    (void)events;
     bool is_tcp = probe->target.kind == PROBE_TCP;
     snprintf(url, sizeof(url), "%s%s", is_tcp ? "http://" : "", probe->target.address);
     struct http_request request = {.url = url,
@@ -194,20 +192,18 @@ static enum fs_status add_probes(struct probe_feed *feed, const struct probe_fee
     return http_open(&feed->client, feed->loop, err);
 }
 
+DEFINE_AUTO(probe_feed_close, struct probe_feed *)
+
 enum fs_status probe_feed_open(struct probe_feed **out, const struct probe_feed_options *options,
                                struct err *err)
 {
-    struct probe_feed *feed = calloc(1, sizeof(*feed));
+    AUTO(probe_feed_close_at) struct probe_feed *feed = calloc(1, sizeof(*feed));
     if (feed == NULL) {
         return err_set(err, ST_NO_MEMORY, "probes: no memory");
     }
     feed->loop = options->loop;
     feed->sink = options->sink;
-    enum fs_status status = add_probes(feed, options, err);
-    if (status != ST_OK) {
-        probe_feed_close(feed);
-        return status;
-    }
+    TRY(add_probes(feed, options, err));
     int64_t now_ns = clock_mono_ns();
     for (size_t i = 0; i < feed->count; i++) {
         struct probe *probe = &feed->probes[i];
@@ -217,7 +213,7 @@ enum fs_status probe_feed_open(struct probe_feed **out, const struct probe_feed_
         report_config(probe);
         begin_at(probe, now_ns + within_ns / (int64_t)feed->count * (int64_t)first_of_group);
     }
-    *out = feed;
+    *out = TAKE(feed);
     return ST_OK;
 }
 

@@ -124,17 +124,15 @@ static void look_up_account(struct write_conn *conn)
 {
     struct write_conn *view = find_view(conn);
     struct nats_link_status status;
-    struct strbuf body;
     if (view == NULL) {
         return;
     }
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     nats_link_status(&conn->link, &status);
     account_connz_request(status.client_id, &body);
     if (!body.has_failed) {
         send_request(view, SYS_PING_CONNZ, body.text, conn);
     }
-    strbuf_destroy(&body);
 }
 
 /* USER.INFO will not report the account. */

@@ -21,14 +21,12 @@ void write_request_owner(struct write_conn *conn, int slot)
     const struct write_request tag = {
         .kind = WRITE_REQUEST_OWNER, .subject = row->hash, .slot = slot};
     const struct nats_request_options options = {.tag = &tag, .tag_bytes = sizeof(tag)};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT("subject", row->subject));
     if (!body.has_failed) {
         const struct nats_outgoing message = {.subject = JS_STREAM_NAMES, .body = body.text};
         (void)nats_request_send(&conn->link, &message, &options, NULL);
     }
-    strbuf_destroy(&body);
 }
 
 void write_check_overdue(struct write_probe *probe, int64_t now_ns)

@@ -104,11 +104,10 @@ void write_probe_set_calm(struct write_probe *probe, bool is_calm)
 
 /* ---- open and close ---- */
 
-static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_tick(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct write_probe *probe = timer->data;
     uint64_t last_id = probe->last_id;
-    (void)events;
     write_send_due(probe);
     if (probe->last_id != last_id && !ev_is_active(&probe->overdue_timer)) {
         ev_timer_set(&probe->overdue_timer, OVERDUE_S, 0.0);
@@ -116,31 +115,25 @@ static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
     }
 }
 
-static void on_overdue_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_overdue_timer(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     write_check_overdue(timer->data, clock_mono_ns());
 }
 
-static void on_account_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_account_timer(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     write_account_tick(timer->data, clock_mono_ns());
 }
 
-static void on_usage_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_usage_timer(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     write_poll_usage(timer->data, clock_mono_ns());
 }
 
 enum fs_status write_probe_open(struct write_probe **out, const struct write_probe_options *options,
                                 struct err *err)
 {
-    struct write_probe *probe =
+    AUTO_FREE struct write_probe *probe =
         calloc(1, sizeof(*probe) + options->connections * sizeof(probe->conns[0]));
     if (probe == NULL) {
         return err_set(err, ST_NO_MEMORY, "write probe: no memory");
@@ -181,13 +174,9 @@ enum fs_status write_probe_open(struct write_probe **out, const struct write_pro
         .context = probe,
         .history = HISTORY,
     };
-    enum fs_status status = nats_client_open(&probe->client, &client, err);
-    if (status != ST_OK) {
-        free(probe);
-        return status;
-    }
+    TRY(nats_client_open(&probe->client, &client, err));
     ev_timer_start(probe->loop, &probe->usage_timer);
-    *out = probe;
+    *out = TAKE(probe);
     return ST_OK;
 }
 
@@ -204,9 +193,9 @@ static enum fs_status open_conn(struct write_probe *probe, const struct nats_end
     conn->login_count = login_count;
     conn->probe = probe;
     text_copy(conn->name, sizeof(conn->name), region->name);
-    enum fs_status status = nats_client_connect(probe->client, &conn->link, region, conn, err);
-    probe->conn_count += status == ST_OK ? 1 : 0;
-    return status;
+    TRY(nats_client_connect(probe->client, &conn->link, region, conn, err));
+    probe->conn_count++;
+    return ST_OK;
 }
 
 enum fs_status write_probe_connect(struct write_probe *probe, const struct nats_endpoint *region,

@@ -89,12 +89,11 @@ bool write_is_proven(struct write_conn *conn, int slot, const char *finding)
 /* ---- the link ---- */
 
 /* The NATS feed reports a lost connection, so only a refused login is reported here. */
-void write_on_state(void *context, struct nats_link *link, const struct nats_link_status *status)
+void write_on_state(void *, struct nats_link *link, const struct nats_link_status *status)
 {
     struct write_conn *conn = link->context;
     bool is_refused = status->is_refused;
     char line[LINE_BYTES];
-    (void)context;
     conn->is_up = status->state == CONN_UP;
     if (is_refused) {
         (void)snprintf(line, sizeof(line), "login rejected: %s", status->reason);
@@ -263,11 +262,10 @@ bool write_on_result(void *context, const struct nats_result *result)
     return true;
 }
 
-void write_on_reply(void *context, const struct nats_reply *reply)
+void write_on_reply(void *, const struct nats_reply *reply)
 {
     struct write_request tag;
     struct write_answer answer;
-    (void)context;
     memcpy(&tag, reply->request->tag, sizeof(tag));
     if (tag.about != NULL) {
         write_account_read(tag.about, reply);

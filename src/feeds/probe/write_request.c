@@ -176,11 +176,10 @@ size_t write_probe_count_done(const struct write_probe *probe, const char *regio
     return count;
 }
 
-void write_close_window(void *context, const struct nats_request *request)
+void write_close_window(void *, const struct nats_request *request)
 {
     struct write_conn *conn = request->link->context;
     struct write_request tag;
-    (void)context;
     memcpy(&tag, request->tag, sizeof(tag));
     if (conn->states[tag.slot].open_id != request->id) {
         return; /* it was denied, or its subject is not probed any more */

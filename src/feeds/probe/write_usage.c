@@ -14,7 +14,6 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
@@ -70,12 +69,9 @@ void write_poll_usage(struct write_probe *probe, int64_t now_ns)
 static char *copy_usage(struct json_span info)
 {
     static const struct edit without_counts = {"api", NULL};
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     bool is_edited = edit_object(info.text, info.length, &without_counts, 1, &text, NULL) == ST_OK;
-    char *copy = is_edited ? strdup(text.text) : NULL;
-    strbuf_destroy(&text);
-    return copy;
+    return is_edited ? strdup(text.text) : NULL;
 }
 
 void write_read_usage(const struct nats_reply *reply)
@@ -104,7 +100,7 @@ static void share_space(const struct write_conn *conn, const struct write_usage 
 
 void write_take_usage(struct write_conn *conn, const struct nats_result *result)
 {
-    char *usage = atomic_exchange(&conn->usage, NULL);
+    AUTO_FREE char *usage = atomic_exchange(&conn->usage, NULL);
     /* Finer digits would be noise in the recording. */
     int64_t age_ns = (result->rtt_ns / NS_PER_MS + 1) * NS_PER_MS;
     const struct event event = {
@@ -118,7 +114,6 @@ void write_take_usage(struct write_conn *conn, const struct nats_result *result)
             conn->probe->sink.put(conn->probe->sink.context, &event);
         }
     }
-    free(usage);
 }
 
 void write_usage_denied(struct write_conn *conn)
