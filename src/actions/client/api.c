@@ -25,9 +25,9 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/write_probe_header.h"
 
 #define MAX_MSGS 16384
@@ -47,21 +47,20 @@ static void on_state(void *context, struct nats_link *nats, const struct nats_li
 {
     struct api_pool *pool = context;
     struct api_link *link = nats->context;
-    pthread_mutex_lock(&pool->mutex);
+    LOCK_SCOPE(&pool->mutex);
     link->status = *status;
     link->is_up = status->state == CONN_UP;
     link->is_inbox_denied = link->is_inbox_denied && link->is_up;
     link->identity = (struct api_identity){0};
     link->round_trip_ns = 0;
     pthread_cond_broadcast(&pool->changed);
-    pthread_mutex_unlock(&pool->mutex);
 }
 
 static void on_error(void *context, struct nats_link *nats, const struct nats_error *error)
 {
     struct api_pool *pool = context;
     struct api_link *link = nats->context;
-    pthread_mutex_lock(&pool->mutex);
+    LOCK_SCOPE(&pool->mutex);
     if (strcmp(error->denied_subject, SYS_USER_INFO) == 0) {
         link->identity.is_denied = true;
         link->identity.due_ns = 0;
@@ -71,7 +70,6 @@ static void on_error(void *context, struct nats_link *nats, const struct nats_er
         link->is_inbox_denied = true;
     }
     pthread_cond_broadcast(&pool->changed);
-    pthread_mutex_unlock(&pool->mutex);
 }
 
 static enum fs_status add_link(struct api_pool *pool, const struct api_login *login,
@@ -114,11 +112,11 @@ static enum fs_status open_links(struct api_pool *pool, const struct api_options
         .handler = {.on_reply = api_on_identity_reply, .on_state = on_state, .on_error = on_error},
         .context = pool,
         .history = IDENTITY_HISTORY};
-    enum fs_status status = nats_client_open(&pool->client, &client, err);
-    for (size_t i = 0; i < options->login_count && status == ST_OK; i++) {
-        status = add_link(pool, &options->logins[i], err);
+    TRY(nats_client_open(&pool->client, &client, err));
+    for (size_t i = 0; i < options->login_count; i++) {
+        TRY(add_link(pool, &options->logins[i], err));
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status api_open(struct api **out, const struct api_options *options, struct err *err)
@@ -163,9 +161,8 @@ static void close_pool(struct api_pool *pool)
 {
     (void)nats_client_close(pool->client, CLOSE_MS);
     while (pool->first.next != NULL) {
-        struct api *handle = pool->first.next;
+        AUTO_FREE struct api *handle = pool->first.next;
         pool->first.next = handle->next;
-        free(handle);
     }
     for (size_t i = 0; i < pool->link_count; i++) {
         api_forget_login(&pool->links[i]);
@@ -352,7 +349,7 @@ static bool send_request(struct api *api, struct pending_request *pending, int64
                                                                              : NATS_REPLIES_MANY};
     enum fs_status status = ST_REFUSED;
     /* Hold the mutex until the request is queued, so that a reconnect cannot change its account. */
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     struct api_link *link =
         api_await_link(api, request->region, request->is_system, clock_mono_ns() + wait_ns);
     if (link == NULL || !api_is_ready(api, link) || link->is_inbox_denied) {
@@ -381,7 +378,6 @@ static bool send_request(struct api *api, struct pending_request *pending, int64
             set_unsent(pending->reply, "not connected to ", link->region);
         }
     }
-    pthread_mutex_unlock(&api->pool->mutex);
     return status == ST_OK;
 }
 
@@ -389,7 +385,7 @@ static void note_reply(struct api *api, const struct pending_request *pending)
 {
     struct api_link *link = pending->link;
     int64_t took_ns = pending->replied_ns - pending->sent_ns;
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     link->is_unanswered = false;
     if (pending->reply->code == JS_ERR_NO_META_LEADER && !pending->expects_no_leader) {
         api->pool->leaderless_until_ns = pending->replied_ns + LEADERLESS_NS;
@@ -401,14 +397,12 @@ static void note_reply(struct api *api, const struct pending_request *pending)
         api_load_note(&api->pool->load, pending->request->subject, took_ns - link->round_trip_ns,
                       pending->replied_ns);
     }
-    pthread_mutex_unlock(&api->pool->mutex);
 }
 
 void api_expect_no_leader(struct api *api)
 {
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     api->pool->leaderless_until_ns = clock_mono_ns() + LEADERLESS_NS;
-    pthread_mutex_unlock(&api->pool->mutex);
 }
 
 /* Slow servers get more time, unless the request waits out its time in any case. */
@@ -475,12 +469,11 @@ static enum fs_status send_probe(struct api *api, const char *region, const char
     if (js_subject_is_of_servers(subject) || strpbrk(subject, "*> ") != NULL) {
         return err_set(err, ST_INVALID, "%s is not a valid subject for a write probe", subject);
     }
-    enum fs_status status = api_send(api, &request, reply, err);
-    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED &&
-        write_probe_is_rejection(reply->code)) {
+    TRY(api_send(api, &request, reply, err));
+    if (reply->outcome == OUTCOME_REFUSED && write_probe_is_rejection(reply->code)) {
         reply->outcome = OUTCOME_OK;
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status api_probe(struct api *api, const char *region, const char *subject,
@@ -511,13 +504,13 @@ enum fs_status api_await_subject(struct api *api, const char *region, const char
                                  struct api_reply *reply, struct err *err)
 {
     struct wait wait = wait_begin(WAIT_SUBJECT);
-    enum fs_status status = repeat_probe(api, region, subject, true, &wait, reply, err);
+    TRY(repeat_probe(api, region, subject, true, &wait, reply, err));
     /* Without a trace only a publish proves the route. The caller is about to publish there too. */
-    if (status == ST_OK && reply->outcome != OUTCOME_OK) {
-        status = repeat_probe(api, region, subject, false, &wait, reply, err);
+    if (reply->outcome != OUTCOME_OK) {
+        TRY(repeat_probe(api, region, subject, false, &wait, reply, err));
     }
-    return status != ST_OK || reply->outcome == OUTCOME_OK
-               ? status
+    return reply->outcome == OUTCOME_OK
+               ? ST_OK
                : err_set(err, reply->is_denied ? ST_REFUSED : ST_TIMEOUT,
                          "cannot publish to %.200s: %.250s", subject, reply->text);
 }

@@ -16,6 +16,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/login_refusal.h"
 #include "farshore/core/util/wide.h"
@@ -50,7 +51,7 @@ void api_on_identity_reply(void *context, const struct nats_reply *reply)
     memcpy(&tag, reply->request->tag, sizeof(tag));
     struct api_link *link = tag.about;
     bool is_own = reply->request->link == &link->nats;
-    pthread_mutex_lock(&pool->mutex);
+    LOCK_SCOPE(&pool->mutex);
     if (link->identity.search == tag.search && !is_known(link)) {
         if (is_own ? account_read_user_info(message->data, message->length, &account)
                    : account_read_connz(message->data, message->length, link->status.server_id,
@@ -62,7 +63,6 @@ void api_on_identity_reply(void *context, const struct nats_reply *reply)
         }
         pthread_cond_broadcast(&pool->changed);
     }
-    pthread_mutex_unlock(&pool->mutex);
 }
 
 /* Releases the mutex while sending, as the reply hook takes it. Lost requests are resent. */
@@ -80,8 +80,7 @@ static void send_identity_request(struct api_pool *pool, struct api_link *by,
 static void send_connz(struct api_pool *pool, struct api_link *link)
 {
     const struct identity_tag tag = {link, link->identity.search};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     account_connz_request(link->status.client_id, &body);
     for (size_t i = 0; i < pool->link_count && !body.has_failed; i++) {
         struct api_link *by = &pool->links[i];
@@ -89,7 +88,6 @@ static void send_connz(struct api_pool *pool, struct api_link *link)
             send_identity_request(pool, by, tag, SYS_PING_CONNZ, body.text);
         }
     }
-    strbuf_destroy(&body);
 }
 
 /* Send the requests that are due. Every server answers a CONNZ, so many logins repeat theirs less often. */
@@ -246,7 +244,7 @@ void api_why_unready(const struct api *api, const struct api_link *link, bool is
 const char *api_route_to(struct api *api, const char *region)
 {
     int64_t until_ns = clock_mono_ns() + FIRST_CONNECT_NS;
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     struct api_link *own = region != NULL ? api_find_link(api, region, false) : NULL;
     while (own != NULL && !own->is_up && !own->is_awaited && own->status.reason[0] == '\0' &&
            api_wait_until(api->pool, until_ns)) {
@@ -257,7 +255,6 @@ const char *api_route_to(struct api *api, const char *region)
     }
     const struct api_link *any = api_find_link(api, NULL, false);
     bool is_other = !is_up && any != NULL && any->is_up;
-    pthread_mutex_unlock(&api->pool->mutex);
     return is_other ? NULL : region;
 }
 
@@ -267,13 +264,12 @@ const char *api_route_beside(struct api *api, const char *region)
     if (api == NULL) {
         return NULL;
     }
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     for (size_t i = 0; i < api->pool->link_count && other == NULL; i++) {
         const struct api_link *link = &api->pool->links[i];
         bool is_it = link->use == API_USE_APP && link->is_up && !text_equal(link->region, region);
         other = is_it ? link->region : NULL;
     }
-    pthread_mutex_unlock(&api->pool->mutex);
     return other;
 }
 
@@ -297,11 +293,10 @@ static const char *find_connect_error(const struct api_pool *pool, const char *r
 bool api_is_unconnected(struct api *api, const char *region, char why[ERR_TEXT_BYTES])
 {
     int64_t until_ns = clock_mono_ns() + RECONNECT_NS;
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     while (find_connect_error(api->pool, region) != NULL && api_wait_until(api->pool, until_ns)) {
     }
     text_copy(why, ERR_TEXT_BYTES, find_connect_error(api->pool, region));
-    pthread_mutex_unlock(&api->pool->mutex);
     return why[0] != '\0';
 }
 

@@ -33,10 +33,8 @@ int64_t api_round_trip_ns(struct api *api, const char *region)
     if (api == NULL) {
         return 0;
     }
-    pthread_mutex_lock(&api->pool->mutex);
-    int64_t trip_ns = api_shortest_trip_ns(api->pool, region);
-    pthread_mutex_unlock(&api->pool->mutex);
-    return trip_ns;
+    LOCK_SCOPE(&api->pool->mutex);
+    return api_shortest_trip_ns(api->pool, region);
 }
 
 bool api_is_far(const struct api_pool *pool)

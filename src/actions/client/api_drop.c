@@ -15,7 +15,6 @@
 #include "farshore/base/wall_clock.h"
 #include "farshore/core/formats/canary.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/rehearsal.h"
 
@@ -72,19 +71,18 @@ static bool was_just_read(const struct api *api, const char *region, const char 
 static enum fs_status read_stream(struct api *api, const char *region, const char *name,
                                   struct drop_stream *out, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, name)};
-    enum fs_status status = api_send(api, &request, &reply, err);
-    if (status == ST_OK && reply.code == JS_ERR_NO_STREAM) {
-        status = ST_NOT_FOUND;
-    } else if (status == ST_OK && !drop_read_stream(json_span_buf(&reply.body), out)) {
-        status = err_set(err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,
-                         "nothing was sent, because %.200s cannot be read first: %.250s", name,
-                         reply.text);
+    TRY(api_send(api, &request, &reply, err));
+    if (reply.code == JS_ERR_NO_STREAM) {
+        return ST_NOT_FOUND;
+    } else if (!drop_read_stream(json_span_buf(&reply.body), out)) {
+        TRY(err_set(err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,
+                    "nothing was sent, because %.200s cannot be read first: %.250s", name,
+                    reply.text));
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status prove_delete(struct api *api, const struct drop *drop, const char *name,

@@ -25,20 +25,18 @@ enum fs_status api_put_erasure(const struct api_erasure *erasure, struct strbuf 
     } else {
         JSON_PUT(body, JSON_UINT("seq", erasure->seq), JSON_BOOL("no_erase", true));
     }
-    return body->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return strbuf_check(body, err);
 }
 
 enum fs_status api_erase(struct api *api, const struct permit *permit,
                          const struct api_erasure *erasure, struct api_reply *reply,
                          struct err *err)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     enum fs_status status = api_put_erasure(erasure, &body, err);
     const struct api_request request = {
         .region = erasure->region, .subject = API_ERASURE_SUBJECT(erasure), .body = body.text};
-    status = status == ST_OK ? permit_check(permit, err) : status;
-    status = status == ST_OK ? api_send(api, &request, reply, err) : status;
-    strbuf_destroy(&body);
-    return status;
+    TRY(status);
+    TRY(permit_check(permit, err));
+    return api_send(api, &request, reply, err);
 }

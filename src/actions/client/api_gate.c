@@ -12,18 +12,16 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 
 enum fs_status api_check_request(const struct api_right *right, const char *subject,
                                  const char *body, struct err *err)
 {
-    enum fs_status status = subject != NULL
-                                ? permit_check_request(right->permit, subject, body, err)
-                                : permit_check(right->permit, err);
-    if (status == ST_OK && right->journal == NULL) {
+    TRY(subject != NULL ? permit_check_request(right->permit, subject, body, err)
+                        : permit_check(right->permit, err));
+    if (right->journal == NULL) {
         return err_set(err, ST_REFUSED, "cannot change anything without an open journal");
     }
-    return status == ST_OK ? lock_check(right->lock, err) : status;
+    return lock_check(right->lock, err);
 }
 
 enum fs_status api_check_right(const struct api_right *right, struct err *err)
@@ -41,11 +39,8 @@ void api_reach(const struct api_right *right, const char *point)
 static enum fs_status check_passing(const struct api_right *right,
                                     const struct api_passing *passing, struct err *err)
 {
-    enum fs_status status =
-        api_check_request(right, passing->is_nats ? passing->subject : NULL, passing->body, err);
-    return status == ST_OK && passing->needs_own_lock
-               ? lock_check_in(right->lock, passing->region, err)
-               : status;
+    TRY(api_check_request(right, passing->is_nats ? passing->subject : NULL, passing->body, err));
+    return passing->needs_own_lock ? lock_check_in(right->lock, passing->region, err) : ST_OK;
 }
 
 /* A change on its way through the gate. */
@@ -63,10 +58,7 @@ static enum fs_status prepare_change(struct change *change, struct err *err)
     const struct api_right *right = change->right;
     const struct api_passing *passing = change->passing;
     uint64_t number = 0;
-    enum fs_status status = check_passing(right, passing, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(check_passing(right, passing, err));
     const struct journal_request intent = {.step = right->step,
                                            .region = passing->region,
                                            .subject = passing->subject,
@@ -74,23 +66,20 @@ static enum fs_status prepare_change(struct change *change, struct err *err)
                                            .epoch = lock_epoch(right->lock)};
     /* The intent is on the disk before the request leaves. After a crash with the request in
      * flight, the resume finds the step UNSURE, and waits for its effect before it sends again. */
-    status = journal_intent(right->journal, &intent, &number, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(journal_intent(right->journal, &intent, &number, err));
     api_reach(right, "intent");
     change->number = number;
     change->obstacle = "nothing was sent: the journal's copy did not get the intent";
     change->reply->is_namesake = false;
     if (right->await_copy != NULL) {
-        status = right->await_copy(right->context, right->needs_copy, err);
+        TRY(right->await_copy(right->context, right->needs_copy, err));
     }
     /* The proof follows the waits for the disk and the copy, so that it is fresh at the send. */
-    if (status == ST_OK && passing->prove != NULL) {
+    if (passing->prove != NULL) {
         change->obstacle = change->reply->text;
-        status = passing->prove(passing->context, change->reply, err);
+        TRY(passing->prove(passing->context, change->reply, err));
     }
-    return status;
+    return ST_OK;
 }
 
 /* It does not touch the journal. */
@@ -99,11 +88,9 @@ static enum fs_status send_change(struct change *change, struct err *err)
     const struct api_passing *passing = change->passing;
     change->obstacle =
         "nothing was sent: the lock was lost, or the confirmation is no longer valid";
-    enum fs_status status = check_passing(change->right, passing, err);
-    if (status == ST_OK) {
-        status = passing->send(passing->context, change->reply, err);
-        api_reach(change->right, "sent");
-    }
+    TRY(check_passing(change->right, passing, err));
+    enum fs_status status = passing->send(passing->context, change->reply, err);
+    api_reach(change->right, "sent");
     return status;
 }
 
@@ -128,7 +115,9 @@ enum fs_status api_pass(const struct api_right *right, const struct api_passing 
 {
     struct change change = {.right = right, .passing = passing, .reply = reply};
     enum fs_status status = prepare_change(&change, err);
-    status = status == ST_OK ? send_change(&change, err) : status;
+    if (status == ST_OK) {
+        status = send_change(&change, err);
+    }
     journal_result(&change, status);
     return status;
 }
@@ -205,7 +194,7 @@ enum fs_status api_replace_stream(struct api_call delete_call, struct api_call c
 {
     const struct api_passing deleting = passing_of(&delete_call);
     const struct api_passing creating = passing_of(&create_call);
-    struct api_reply delete_reply = {0};
+    API_REPLY(delete_reply);
     struct change deletion = {
         .right = delete_call.right, .passing = &deleting, .reply = &delete_reply};
     struct change create = {.right = create_call.right, .passing = &creating, .reply = reply};
@@ -213,11 +202,15 @@ enum fs_status api_replace_stream(struct api_call delete_call, struct api_call c
     if (status == ST_OK) {
         create.obstacle = "nothing was sent: the request before it failed";
         enum fs_status deleted = prepare_change(&deletion, err);
-        deleted = deleted == ST_OK ? send_change(&deletion, err) : deleted;
-        status = deleted == ST_OK ? send_when_name_is_free(&create, err) : deleted;
+        if (deleted == ST_OK) {
+            deleted = send_change(&deletion, err);
+        }
+        status = deleted;
+        if (deleted == ST_OK) {
+            status = send_when_name_is_free(&create, err);
+        }
         journal_result(&deletion, deleted);
     }
     journal_result(&create, status);
-    api_reply_end(&delete_reply);
     return status;
 }

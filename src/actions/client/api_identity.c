@@ -24,8 +24,8 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/stream_info.h"
@@ -182,13 +182,12 @@ void api_note_origin_deleted(struct api *api, const char *region, const char *st
     if (api == NULL || stream == NULL || strategy_is_across_domains(api_strategy(api))) {
         return;
     }
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     struct api_stream *row =
         find_row(&api->pool->streams, key_of(api->pool, api->key, region, stream));
     if (row != NULL && row->deleted_ns == 0) {
         row->deleted_ns = deleted_ns;
     }
-    pthread_mutex_unlock(&api->pool->mutex);
 }
 
 void api_forget_deleted_origins(struct api *api)
@@ -196,11 +195,10 @@ void api_forget_deleted_origins(struct api *api)
     if (api == NULL) {
         return;
     }
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     for (size_t i = 0; i < api->pool->streams.capacity; i++) {
         api->pool->streams.rows[i].deleted_ns = 0;
     }
-    pthread_mutex_unlock(&api->pool->mutex);
 }
 
 /* An unfenced stream that has a leader is an application's, even if it is older than this run. */
@@ -234,13 +232,11 @@ bool api_is_of_deleted(struct api *api, const struct api_request *request, struc
     if (info.cluster.name.length == 0 || stream_info_is_in(&info, request->region)) {
         return false;
     }
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     const struct api_stream *row =
         find_row(&api->pool->streams, key_of(api->pool, api->key, request->region, stream));
-    bool is_deleted = row != NULL && (is_of_deleted_origin(row, &info, is_consumer) ||
-                                      (!is_consumer && is_of_replaced_stream(row, &info)));
-    pthread_mutex_unlock(&api->pool->mutex);
-    return is_deleted;
+    return row != NULL && (is_of_deleted_origin(row, &info, is_consumer) ||
+                           (!is_consumer && is_of_replaced_stream(row, &info)));
 }
 
 void api_end_request(struct api *api, const struct api_request *request,
@@ -259,7 +255,7 @@ void api_end_request(struct api *api, const struct api_request *request,
         return;
     }
     bool has_group = json_get_text(info.cluster.raft_group, "", group, sizeof(group));
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     struct api_stream *row =
         find_row(&api->pool->streams, key_of(api->pool, api->key, request->region, stream));
     if (row != NULL && is_read && sent.boot_ns >= row->read_ns) {
@@ -272,7 +268,6 @@ void api_end_request(struct api *api, const struct api_request *request,
         row->since_ns = clock_wall_ns();
         row->meant_ns = info.created_ns;
     }
-    pthread_mutex_unlock(&api->pool->mutex);
 }
 
 int64_t api_mean_stream(struct api *api, const char *region, const char *stream, int64_t since_ns,
@@ -281,7 +276,7 @@ int64_t api_mean_stream(struct api *api, const char *region, const char *stream,
     if (api == NULL) {
         return 0;
     }
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     struct api_stream *row =
         find_row(&api->pool->streams, key_of(api->pool, api->key, region, stream));
     if (row != NULL) {
@@ -290,7 +285,6 @@ int64_t api_mean_stream(struct api *api, const char *region, const char *stream,
             created_ns != 0 || since_ns == API_ANY_STREAM ? created_ns : row->created_ns;
         created_ns = row->meant_ns;
     }
-    pthread_mutex_unlock(&api->pool->mutex);
     return created_ns;
 }
 
@@ -310,10 +304,8 @@ struct listing {
     int64_t server_ns;
 };
 
-static bool wants_account(void *context, const struct jsz_account *account)
+static bool wants_account(void *, const struct jsz_account *)
 {
-    (void)context;
-    (void)account;
     return true;
 }
 
@@ -327,7 +319,7 @@ static void take_listed(void *context, const struct jsz_account *account, struct
     if (!jsz_read_stream(in, &stream)) {
         return;
     }
-    pthread_mutex_lock(&pool->mutex);
+    LOCK_SCOPE(&pool->mutex);
     for (size_t i = 0; i < ARRAY_COUNT(names); i++) {
         struct api_stream *row = find_row(&pool->streams, key_of(pool, names[i], "", stream.name));
         if (row != NULL && stream.created_ns > 0 &&
@@ -336,7 +328,6 @@ static void take_listed(void *context, const struct jsz_account *account, struct
             note_report(row, stream.group, stream.created_ns, listing->server_ns, listing->sent);
         }
     }
-    pthread_mutex_unlock(&pool->mutex);
 }
 
 /* Leaf nodes may reply too, so only servers that follow the region's meta leader count. */
@@ -364,14 +355,12 @@ static void take_listing(struct listing *listing, struct json_span replies)
 
 static bool is_listed(struct api_pool *pool)
 {
-    pthread_mutex_lock(&pool->mutex);
-    bool has_listing = is_valid(&pool->streams, pool->streams.listed_ns);
-    pthread_mutex_unlock(&pool->mutex);
-    return has_listing;
+    LOCK_SCOPE(&pool->mutex);
+    return is_valid(&pool->streams, pool->streams.listed_ns);
 }
 
 /* Returns ST_NOT_FOUND if no server replies, as without a system account. */
-static enum fs_status list_streams(void *context, struct api_share share, struct api_reply *reply,
+static enum fs_status list_streams(void *context, struct api_share, struct api_reply *reply,
                                    struct err *err)
 {
     struct listing *listing = context;
@@ -383,7 +372,6 @@ static enum fs_status list_streams(void *context, struct api_share share, struct
                                         .body =
                                             "{\"accounts\":true,\"streams\":true,\"limit\":20000}",
                                         .wait_ns = GATHER_NS};
-    (void)share;
     if (is_listed(pool)) {
         return ST_OK;
     }
@@ -404,7 +392,7 @@ static enum fs_status list_streams(void *context, struct api_share share, struct
 /* Learn what has the name now. The replies reach the table through api_end_request(). */
 static void look(struct api *api, const struct api_request *change, const char *stream)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct listing listing = {.api = api, .region = change->region};
     const struct api_request key = {.region = change->region, .subject = "the running streams"};
     const struct api_work work = {.key = &key, .run = list_streams, .context = &listing};
@@ -419,7 +407,6 @@ static void look(struct api *api, const struct api_request *change, const char *
     if (!is_known && can_list && !change->expects_silence) { /* it may only lack a leader */
         (void)api_share(api, &work, &reply, NULL);
     }
-    api_reply_end(&reply);
 }
 
 /* ---- the proof ---- */
@@ -428,14 +415,13 @@ static void look(struct api *api, const struct api_request *change, const char *
 static bool read_row(struct api *api, uint64_t key, struct api_stream *out, bool *is_current)
 {
     struct api_streams *table = &api->pool->streams;
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     note_activity(table);
     const struct api_stream *row = find_row(table, key);
     if (row != NULL) {
         *out = *row;
         *is_current = is_valid(table, row->read_ns);
     }
-    pthread_mutex_unlock(&api->pool->mutex);
     return row != NULL;
 }
 
@@ -455,7 +441,7 @@ enum fs_status api_prove_stream(struct api *api, const struct api_right *right,
         has_row = read_row(api, key, &row, &is_current);
     }
     if (!has_row) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     if (row.created_ns == row.meant_ns ||
         row.born_ns <= (row.since_ns != 0 ? row.since_ns : right->planned_ns)) {

@@ -9,7 +9,6 @@
 #include "farshore/actions/api.h"
 #include "farshore/actions/own_regions.h"
 #include "farshore/core/formats/account.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/net/nats_queue.h"
 

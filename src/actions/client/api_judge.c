@@ -11,7 +11,6 @@
 #include "api_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 
 static const struct {

@@ -16,7 +16,6 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
@@ -153,13 +152,13 @@ static enum fs_status query_page(struct listing *listing, const char *prefix, ui
     return reply->outcome != OUTCOME_OK
                ? err_set(listing->err, ST_TIMEOUT, "cannot list the consumers of %.200s: %.200s",
                          listing->stream, reply->text)
-               : status;
+               : ST_OK;
 }
 
 /* has_more: whether a page may follow this one. */
 static enum fs_status take_page(struct listing *listing, uint64_t offset, bool *has_more)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = query_page(listing, JS_CONSUMER_LIST, PAGE, offset, &reply);
     struct json_span page = json_span_buf(&reply.body);
     uint64_t count = 0;
@@ -174,7 +173,6 @@ static enum fs_status take_page(struct listing *listing, uint64_t offset, bool *
     listing->total = json_u64(page, "total");
     *has_more = count >= PAGE || listing->total > offset + count;
     *has_more = *has_more && (count > 0 || offset == 0);
-    api_reply_end(&reply);
     return status;
 }
 
@@ -182,7 +180,7 @@ static enum fs_status take_page(struct listing *listing, uint64_t offset, bool *
  * state replies that, too. */
 static void query_unlisted_consumer(struct listing *listing, const char *name)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = listing->region, .subject = JS_SUBJECT(JS_CONSUMER_INFO, listing->stream, name)};
     if (!listing->is_silent && api_read(listing->api, &request, &reply, NULL) == ST_OK &&
@@ -192,16 +190,14 @@ static void query_unlisted_consumer(struct listing *listing, const char *name)
         listing->is_silent = listing->is_silent || reply.code != JS_ERR_NO_CONSUMER;
         put_missing(listing, name);
     }
-    api_reply_end(&reply);
 }
 
 static enum fs_status take_unlisted(struct listing *listing)
 {
-    enum fs_status status = ST_OK;
-    for (uint64_t offset = 0, total = 1; status == ST_OK && offset < total;) {
-        struct api_reply reply = {0};
+    for (uint64_t offset = 0, total = 1; offset < total;) {
+        API_REPLY(reply);
         uint64_t before = offset;
-        status = query_page(listing, JS_CONSUMER_NAMES, NAMES_PAGE, offset, &reply);
+        TRY(query_page(listing, JS_CONSUMER_NAMES, NAMES_PAGE, offset, &reply));
         struct json_span page = json_span_buf(&reply.body);
         total = json_u64(page, "total");
         for (struct json_list names = json_list(page, "consumers"); json_list_string(&names);
@@ -213,13 +209,12 @@ static enum fs_status take_unlisted(struct listing *listing)
                 query_unlisted_consumer(listing, name);
             }
         }
-        if (status == ST_OK && (total > CONSUMERS_MOST || (offset == before && offset < total))) {
-            status = err_set(listing->err, ST_TIMEOUT, "the consumer list of %.200s is incomplete",
-                             listing->stream);
+        if (total > CONSUMERS_MOST || (offset == before && offset < total)) {
+            return err_set(listing->err, ST_TIMEOUT, "the consumer list of %.200s is incomplete",
+                           listing->stream);
         }
-        api_reply_end(&reply);
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status api_list_consumers(struct api *api, const char *region, const char *stream,
@@ -234,7 +229,9 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
     for (; status == ST_OK && has_more && offset < CONSUMERS_MOST; offset += PAGE) {
         status = take_page(&listing, offset, &has_more);
     }
-    status = status == ST_OK && offset > PAGE ? take_unlisted(&listing) : status;
+    if (status == ST_OK && offset > PAGE) {
+        status = take_unlisted(&listing);
+    }
     json_close(&listing.out, ']');
     drop_pages(&listing.pages);
     for (size_t i = 0; i < listing.count; i++) {
@@ -244,9 +241,8 @@ enum fs_status api_list_consumers(struct api *api, const char *region, const cha
     if (is_named != NULL) {
         *is_named = listing.has_missing;
     } else if (status == ST_OK && listing.has_missing) {
-        status = err_set(err, ST_TIMEOUT, "some consumers of %.200s do not respond", stream);
+        return err_set(err, ST_TIMEOUT, "some consumers of %.200s do not respond", stream);
     }
-    return status == ST_OK && (out->has_failed || listing.has_failed)
-               ? err_set(err, ST_NO_MEMORY, "out of memory")
-               : status;
+    TRY(status);
+    return (out->has_failed || listing.has_failed) ? err_no_memory(err) : ST_OK;
 }

@@ -12,6 +12,7 @@
 #include "api_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 
 bool api_keep_login(struct api_link *link, const struct api_login *login)
 {
@@ -93,13 +94,12 @@ static const struct api_link *await_link(const struct api *api, const char *regi
 enum fs_status api_name_inbox(struct api *api, const char *region, char out[NATS_INBOX_BYTES],
                               struct err *err)
 {
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     const struct api_link *link = await_link(api, region, err);
     if (link != NULL) {
         (void)snprintf(out, NATS_INBOX_BYTES, "%.170s-%zu", link->nats.inbox,
                        ++api->pool->inbox_count);
     }
-    pthread_mutex_unlock(&api->pool->mutex);
     return link != NULL ? ST_OK : ST_TIMEOUT;
 }
 

@@ -12,6 +12,7 @@
 
 #include "api_impl.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/util/wide.h"
 
@@ -98,7 +99,7 @@ static struct api_flight *await_flight(struct api *api, const struct api_work *w
 {
     const struct api_request *request = work->key;
     struct api_pool *pool = api->pool;
-    pthread_mutex_lock(&pool->mutex);
+    LOCK_SCOPE(&pool->mutex);
     struct api_flight *flight = request->may_have_left ? find_flight(api, request, true) : NULL;
     flight = flight != NULL ? flight : find_flight(api, request, false);
     if (flight != NULL) {
@@ -121,7 +122,6 @@ static struct api_flight *await_flight(struct api *api, const struct api_work *w
             send_flight(api, work, flight);
         }
     }
-    pthread_mutex_unlock(&pool->mutex);
     return flight;
 }
 
@@ -162,11 +162,10 @@ struct shared_read {
     const struct api_request *request;
 };
 
-static enum fs_status send_read(void *context, struct api_share share, struct api_reply *reply,
+static enum fs_status send_read(void *context, struct api_share, struct api_reply *reply,
                                 struct err *err)
 {
     const struct shared_read *read = context;
-    (void)share;
     return api_send(read->api, read->request, reply, err);
 }
 

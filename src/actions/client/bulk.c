@@ -18,6 +18,7 @@
 #include "api_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/small_json.h"
@@ -91,10 +92,10 @@ static enum fs_status open_stream(struct api *api, const char *region,
                                   struct nats_stream_options options, struct bulk **out,
                                   struct err *err)
 {
-    struct bulk *bulk = calloc(1, sizeof(*bulk));
+    AUTO(bulk_close_at) struct bulk *bulk = calloc(1, sizeof(*bulk));
     enum fs_status status = ST_OK;
     if (bulk == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     pthread_mutex_lock(&api->pool->mutex);
     bulk->api = api;
@@ -113,14 +114,11 @@ static enum fs_status open_stream(struct api *api, const char *region,
     } else {
         nats_link_delivery_inbox(&bulk->link->nats, options.inbox, bulk->subject);
         bulk->queue = nats_queue_open_stream(&bulk->link->nats, &options);
-        status = bulk->queue != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+        status = bulk->queue != NULL ? ST_OK : err_no_memory(err);
     }
     pthread_mutex_unlock(&api->pool->mutex);
-    if (status != ST_OK) {
-        bulk_close(bulk);
-        return status;
-    }
-    *out = bulk;
+    TRY(status);
+    *out = TAKE(bulk);
     return ST_OK;
 }
 
@@ -146,7 +144,7 @@ enum fs_status bulk_open_large_reader(struct api *api, const char *region, struc
 size_t bulk_peers(const struct bulk *bulk)
 {
     struct api_pool *pool = bulk->api->pool;
-    pthread_mutex_lock(&pool->mutex);
+    LOCK_SCOPE(&pool->mutex);
     size_t count = bulk->is_writer ? pool->writers : 0;
     if (!bulk->is_writer) {
         const struct inbox_class *class =
@@ -155,7 +153,6 @@ size_t bulk_peers(const struct bulk *bulk)
             count += pool->inboxes[i].users > 0 ? 1 : 0;
         }
     }
-    pthread_mutex_unlock(&pool->mutex);
     return count;
 }
 
@@ -184,9 +181,8 @@ void bulk_close(struct bulk *bulk)
 
 void bulk_retire_inbox(struct bulk *bulk)
 {
-    pthread_mutex_lock(&bulk->api->pool->mutex);
+    LOCK_SCOPE(&bulk->api->pool->mutex);
     bulk->inbox->is_retired = true;
-    pthread_mutex_unlock(&bulk->api->pool->mutex);
 }
 
 const char *bulk_inbox(const struct bulk *bulk)
@@ -196,18 +192,16 @@ const char *bulk_inbox(const struct bulk *bulk)
 
 size_t bulk_payload(struct api *api, const char *region)
 {
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     const struct api_link *link = link_of(api, region);
     int64_t most = link != NULL && link->is_up ? link->status.max_payload : 0;
-    pthread_mutex_unlock(&api->pool->mutex);
     return most > 0 ? (size_t)most : 0;
 }
 
 size_t bulk_most(const struct bulk *bulk)
 {
-    pthread_mutex_lock(&bulk->api->pool->mutex);
+    LOCK_SCOPE(&bulk->api->pool->mutex);
     int64_t most = bulk->link->status.max_payload - HEADER_RESERVE_BYTES;
-    pthread_mutex_unlock(&bulk->api->pool->mutex);
     return most >= PART_BYTES || most < HEADER_RESERVE_BYTES ? PART_BYTES : (size_t)most;
 }
 
@@ -276,8 +270,8 @@ enum fs_status bulk_send(struct bulk *bulk, const struct api_right *right, const
     if (js_subject_after(subject, JS_RESTORE_CHUNK) == NULL || length == 0) {
         return err_set(err, ST_INVALID, "cannot send a snapshot chunk to %s", subject);
     }
-    enum fs_status status = api_check_request(right, subject, NULL, err);
-    return status == ST_OK ? publish(bulk, &message, 0, err) : status;
+    TRY(api_check_request(right, subject, NULL, err));
+    return publish(bulk, &message, 0, err);
 }
 
 enum fs_status bulk_pull(struct bulk *bulk, const char *stream, const char *consumer,
@@ -300,30 +294,25 @@ enum fs_status bulk_pull_to(struct bulk *bulk, const char *stream, const char *c
 enum fs_status bulk_get(struct bulk *bulk, const char *stream, const char *subject, uint64_t from,
                         uint64_t number, struct err *err)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT(from == BULK_LAST ? "last_by_subj" : "next_by_subj", subject),
              JSON_IF(from != BULK_LAST, JSON_UINT("seq", from)));
     const struct nats_outgoing message = {
         .subject = JS_SUBJECT(JS_MSG_GET, stream), .body = body.text, .body_bytes = body.length};
-    enum fs_status status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : publish(bulk, &message, number, err);
-    strbuf_destroy(&body);
-    return status;
+    TRY(strbuf_check(&body, err));
+    return publish(bulk, &message, number, err);
 }
 
 enum fs_status bulk_erase(struct bulk *bulk, const struct api_right *right,
                           const struct api_erasure *erasure, uint64_t number, struct err *err)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     enum fs_status status = api_put_erasure(erasure, &body, err);
     const struct nats_outgoing message = {
         .subject = API_ERASURE_SUBJECT(erasure), .body = body.text, .body_bytes = body.length};
-    status = status == ST_OK ? api_check_request(right, message.subject, body.text, err) : status;
-    status = status == ST_OK ? publish(bulk, &message, number, err) : status;
-    strbuf_destroy(&body);
-    return status;
+    TRY(status);
+    TRY(api_check_request(right, message.subject, body.text, err));
+    return publish(bulk, &message, number, err);
 }
 
 enum fs_status bulk_publish(struct bulk *bulk, const struct nats_outgoing *message, uint64_t number,

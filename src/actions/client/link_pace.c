@@ -191,7 +191,7 @@ static bool is_negligible(const struct link_ticket *ticket)
 void link_pace_observe(struct link_pace *pace, const struct link_load loads[2], bool has_both,
                        int64_t now_ns)
 {
-    pthread_mutex_lock(&pace->mutex);
+    LOCK_SCOPE(&pace->mutex);
     int64_t interval_ns = pace->observed_ns != 0 ? now_ns - pace->observed_ns : 0;
     for (size_t i = 0; i < 2; i++) {
         struct direction *direction = &pace->directions[i];
@@ -213,14 +213,13 @@ void link_pace_observe(struct link_pace *pace, const struct link_load loads[2], 
     pace->observed_ns = now_ns;
     pace->has_both = has_both;
     admit_waiting(pace);
-    pthread_mutex_unlock(&pace->mutex);
 }
 
 /* Through the region's own connection, so that no reply waits in the backlog. False if the login may
  * not request it. */
 static bool poll_region(struct link_pace *pace, size_t region)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *name = pace->gauge.regions[region];
     const struct api_request request = {.region = name,
                                         .is_system = true,
@@ -232,19 +231,16 @@ static bool poll_region(struct link_pace *pace, size_t region)
         link_gauge_take(&pace->gauge, region, json_span_buf(&reply.body), clock_mono_ns());
     }
     bool is_denied = reply.is_denied;
-    api_reply_end(&reply);
     return !is_denied;
 }
 
 /* False if the pace is closed by then. */
 static bool pause_until(struct link_pace *pace, const struct timespec *until)
 {
-    pthread_mutex_lock(&pace->mutex);
+    LOCK_SCOPE(&pace->mutex);
     while (!pace->is_closing && pthread_cond_timedwait(&pace->changed, &pace->mutex, until) == 0) {
     }
-    bool is_open = !pace->is_closing;
-    pthread_mutex_unlock(&pace->mutex);
-    return is_open;
+    return !pace->is_closing;
 }
 
 static void *poll_gateways(void *context)
@@ -312,7 +308,7 @@ bool link_pace_enter(struct link_pace *pace, struct link_ticket *ticket, int64_t
         return true;
     }
     const struct timespec until = clock_after_ns(wait_ns);
-    pthread_mutex_lock(&pace->mutex);
+    LOCK_SCOPE(&pace->mutex);
     if (ticket->state == TICKET_UNUSED) {
         enqueue(pace, ticket);
         admit_waiting(pace);
@@ -321,9 +317,7 @@ bool link_pace_enter(struct link_pace *pace, struct link_ticket *ticket, int64_t
     while (ticket->state == TICKET_WAITING &&
            pthread_cond_timedwait(&pace->changed, &pace->mutex, &until) == 0) {
     }
-    bool is_admitted = ticket->state != TICKET_WAITING;
-    pthread_mutex_unlock(&pace->mutex);
-    return is_admitted;
+    return ticket->state != TICKET_WAITING;
 }
 
 void link_pace_renew(struct link_pace *pace, struct link_ticket *ticket, struct link_ticket next)
@@ -331,7 +325,7 @@ void link_pace_renew(struct link_pace *pace, struct link_ticket *ticket, struct 
     if (pace == NULL) {
         return;
     }
-    pthread_mutex_lock(&pace->mutex);
+    LOCK_SCOPE(&pace->mutex);
     next.is_continued = ticket->state != TICKET_UNUSED;
     if (next.is_continued) {
         dequeue(pace, ticket);
@@ -341,7 +335,6 @@ void link_pace_renew(struct link_pace *pace, struct link_ticket *ticket, struct 
         enqueue(pace, ticket);
     }
     admit_waiting(pace);
-    pthread_mutex_unlock(&pace->mutex);
 }
 
 void link_pace_adopt(struct link_pace *pace, struct link_ticket *ticket)
@@ -349,13 +342,12 @@ void link_pace_adopt(struct link_pace *pace, struct link_ticket *ticket)
     if (pace == NULL) {
         return;
     }
-    pthread_mutex_lock(&pace->mutex);
+    LOCK_SCOPE(&pace->mutex);
     if (ticket->state == TICKET_UNUSED) {
         enqueue(pace, ticket);
     }
     admit(pace, ticket);
     poll_if_needed(pace, ticket);
-    pthread_mutex_unlock(&pace->mutex);
 }
 
 void link_pace_note_progress(struct link_pace *pace)
@@ -372,12 +364,11 @@ void link_pace_note_copied(struct link_pace *pace, struct link_ticket *ticket)
     if (pace == NULL) {
         return;
     }
-    pthread_mutex_lock(&pace->mutex);
+    LOCK_SCOPE(&pace->mutex);
     if (ticket->state == TICKET_SENDING) {
         ticket->state = TICKET_COPIED;
         admit_waiting(pace);
     }
-    pthread_mutex_unlock(&pace->mutex);
 }
 
 void link_pace_leave(struct link_pace *pace, struct link_ticket *ticket)
@@ -385,12 +376,11 @@ void link_pace_leave(struct link_pace *pace, struct link_ticket *ticket)
     if (pace == NULL) {
         return;
     }
-    pthread_mutex_lock(&pace->mutex);
+    LOCK_SCOPE(&pace->mutex);
     if (ticket->state != TICKET_UNUSED) {
         dequeue(pace, ticket);
         admit_waiting(pace);
     }
-    pthread_mutex_unlock(&pace->mutex);
 }
 
 int64_t link_pace_bandwidth(struct link_pace *pace)
@@ -398,10 +388,8 @@ int64_t link_pace_bandwidth(struct link_pace *pace)
     if (pace == NULL) {
         return 0;
     }
-    pthread_mutex_lock(&pace->mutex);
-    int64_t bytes_per_s = wide_scale(pace->full_bytes, NS_PER_S, pace->full_ns);
-    pthread_mutex_unlock(&pace->mutex);
-    return bytes_per_s;
+    LOCK_SCOPE(&pace->mutex);
+    return wide_scale(pace->full_bytes, NS_PER_S, pace->full_ns);
 }
 
 bool link_pace_is_slow(struct link_pace *pace)
@@ -409,11 +397,9 @@ bool link_pace_is_slow(struct link_pace *pace)
     if (pace == NULL) {
         return false;
     }
-    pthread_mutex_lock(&pace->mutex);
+    LOCK_SCOPE(&pace->mutex);
     int64_t now_ns = wide_later(clock_mono_ns(), pace->observed_ns);
-    bool is_slow = now_ns - pace->delivered_ns < CUT_NS && pace->has_both && pace->slow_ns != 0 &&
-                   now_ns - pace->slow_ns < SETTLE_NS &&
-                   now_ns - pace->progress_ns < WAIT_SLOW_LINK.limit_ns;
-    pthread_mutex_unlock(&pace->mutex);
-    return is_slow;
+    return now_ns - pace->delivered_ns < CUT_NS && pace->has_both && pace->slow_ns != 0 &&
+           now_ns - pace->slow_ns < SETTLE_NS &&
+           now_ns - pace->progress_ns < WAIT_SLOW_LINK.limit_ns;
 }

@@ -74,11 +74,10 @@ void lock_print_value(const struct lock *lock, bool is_held, struct strbuf *out)
 static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
 {
     char number[NUMBER_TEXT_BYTES];
-    struct strbuf text;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     int64_t begin_ns = clock_boot_ns();
     number_print_u64(number, lock->revision);
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     lock_print_value(lock, is_held, &text);
     const struct nats_header header = {"Nats-Expected-Last-Subject-Sequence", number};
     const struct api_request request = {.region = region_of(lock),
@@ -98,11 +97,9 @@ static enum fs_status put_once(struct lock *lock, bool is_held, struct err *err)
         lock->confirmed_ns = begin_ns;
     } else if (status == ST_OK) {
         bool is_other = reply.code == JS_ERR_WRONG_LAST_SEQ || reply.code == JS_ERR_WRITE_IN_FLIGHT;
-        status = err_set(err, is_other ? ST_REFUSED : ST_TIMEOUT,
-                         "the lock bucket did not accept the write: %s", reply.text);
+        TRY(err_set(err, is_other ? ST_REFUSED : ST_TIMEOUT,
+                    "the lock bucket did not accept the write: %s", reply.text));
     }
-    strbuf_destroy(&text);
-    api_reply_end(&reply);
     return status;
 }
 
@@ -170,7 +167,7 @@ static void *run_heartbeat(void *context)
 {
     struct lock *lock = context;
     int64_t tried_ns = 0, took_ns = api_round_trip_ns(lock->api, NULL);
-    pthread_mutex_lock(&lock->mutex);
+    LOCK_SCOPE(&lock->mutex);
     while (!lock->is_stopping && lock->lost[0] == '\0') {
         const struct timespec until = clock_after_ns(TICK_NS);
         int done = 0;
@@ -185,7 +182,6 @@ static void *run_heartbeat(void *context)
             tried_ns = is_renewed ? 0 : clock_boot_ns();
         }
     }
-    pthread_mutex_unlock(&lock->mutex);
     return NULL;
 }
 
@@ -214,9 +210,7 @@ static bool may_take(const struct lock *lock, const struct lock_view *view)
 static enum fs_status check_view(enum fs_status status, const struct lock_view *view,
                                  struct err *err)
 {
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(status);
     if (view->state == LOCK_MISSING) {
         return err_set(err, ST_NOT_FOUND, "the lock bucket FARSHORE_LOCK does not exist: %s",
                        view->why);
@@ -234,9 +228,9 @@ static enum fs_status read_view(struct lock *lock, struct lock_view *view, struc
 
 enum fs_status lock_watch(struct lock *lock, struct lock_view *view, struct err *err)
 {
-    enum fs_status status = read_view(lock, view, err);
-    if (status != ST_OK || may_take(lock, view)) {
-        return status;
+    TRY(read_view(lock, view, err));
+    if (may_take(lock, view)) {
+        return ST_OK;
     }
     bool is_first = lock->seen_ns == 0;
     bool is_brief = lock_run_is_brief(view->run) && !lock_run_is_brief(lock->run);
@@ -262,13 +256,13 @@ enum fs_status lock_acquire(struct lock *lock, const struct permit *permit,
     struct wait wait = wait_begin(WAIT_LOCK_HOLDER);
     for (int tries = 0;; seen = NULL) {
         enum fs_status status = permit_check_valid(permit, err);
-        status = status == ST_OK && seen == NULL ? lock_watch(lock, &view, err) : status;
+        if (status == ST_OK && seen == NULL) {
+            status = lock_watch(lock, &view, err);
+        }
         if (status == ST_AGAIN && wait_retry(&wait)) {
             continue;
         }
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(status);
         lock->revision = view.revision;
         lock->mark = view.mark;
         status = lock_put(lock, true, tries < lock->retries ? NULL : err);
@@ -294,6 +288,7 @@ static void destroy(struct lock *lock)
     pthread_mutex_destroy(&lock->mutex);
     free(lock);
 }
+DEFINE_AUTO(destroy, struct lock *)
 
 void lock_init_sync(pthread_mutex_t *mutex, pthread_cond_t *cond)
 {
@@ -351,21 +346,17 @@ enum fs_status lock_take(struct lock **out, const struct lock_options *options, 
     if (getentropy(&random, sizeof(random)) != 0) {
         return err_set_errno(err, ST_IO, errno, "cannot read random numbers");
     }
-    struct lock *lock = lock_create(options);
+    AUTO(destroy_at) struct lock *lock = lock_create(options);
     if (lock == NULL) {
         return err_set(err, ST_NO_MEMORY, "lock: out of memory");
     }
     (void)snprintf(lock->holding, sizeof(lock->holding), "%016" PRIx64, random);
-    enum fs_status status = take_any(lock, options, err);
-    if (status == ST_OK && lock->set == NULL) {
-        status = thread_start(&lock->thread, run_heartbeat, lock, err);
-        lock->has_thread = status == ST_OK;
+    TRY(take_any(lock, options, err));
+    if (lock->set == NULL) {
+        TRY(thread_start(&lock->thread, run_heartbeat, lock, err));
+        lock->has_thread = true;
     }
-    if (status != ST_OK) {
-        destroy(lock);
-        return status;
-    }
-    *out = lock;
+    *out = TAKE(lock);
     return ST_OK;
 }
 
@@ -428,12 +419,12 @@ static enum fs_status read_any_view(struct lock *lock, struct lock_view *view, s
 
 static enum fs_status read_followed(struct lock *lock, struct lock_view *view, struct err *err)
 {
-    enum fs_status status = read_any_view(lock, view, err);
-    if (status == ST_OK && (lock->changed_ns == 0 || view->revision != lock->revision)) {
+    TRY(read_any_view(lock, view, err));
+    if (lock->changed_ns == 0 || view->revision != lock->revision) {
         lock->revision = view->revision;
         lock->changed_ns = clock_boot_ns();
     }
-    return status;
+    return ST_OK;
 }
 
 /*
@@ -485,18 +476,15 @@ static enum fs_status check_followed(struct lock *lock, struct err *err)
 enum fs_status lock_follow_on(struct lock *lock, struct err *err)
 {
     struct lock_view view;
-    pthread_mutex_lock(&lock->mutex);
-    enum fs_status status = read_followed(lock, &view, err);
-    if (status == ST_OK && view.is_held && !leaves_fences(view.run) &&
+    LOCK_SCOPE(&lock->mutex);
+    TRY(read_followed(lock, &view, err));
+    if (view.is_held && !leaves_fences(view.run) &&
         clock_boot_ns() - lock->changed_ns < LOCK_SILENCE_NS) {
-        status = err_set(err, ST_TIMEOUT, "run %s holds the lock", view.run);
+        return err_set(err, ST_TIMEOUT, "run %s holds the lock", view.run);
     }
-    if (status == ST_OK) {
-        lock->epoch = view.epoch;
-        lock->confirmed_ns = clock_boot_ns();
-    }
-    pthread_mutex_unlock(&lock->mutex);
-    return status;
+    lock->epoch = view.epoch;
+    lock->confirmed_ns = clock_boot_ns();
+    return ST_OK;
 }
 
 /* ---- holding ---- */
@@ -505,10 +493,9 @@ static void *run_extension(void *context)
 {
     struct lock *lock = context;
     lock->extension.work(lock->extension.context);
-    pthread_mutex_lock(&lock->mutex);
+    LOCK_SCOPE(&lock->mutex);
     lock->extension.is_running = false;
     pthread_cond_broadcast(&lock->stop);
-    pthread_mutex_unlock(&lock->mutex);
     return NULL;
 }
 
@@ -531,11 +518,10 @@ void lock_await_extension(struct lock *lock)
     if (lock == NULL || !lock->extension.is_running) {
         return;
     }
-    pthread_mutex_lock(&lock->mutex);
+    LOCK_SCOPE(&lock->mutex);
     while (lock->extension.is_running && !pthread_equal(lock->extension.thread, pthread_self())) {
         pthread_cond_wait(&lock->stop, &lock->mutex);
     }
-    pthread_mutex_unlock(&lock->mutex);
 }
 
 /*
@@ -575,17 +561,15 @@ enum fs_status lock_check_in(struct lock *lock, const char *region, struct err *
     if (!lock->is_followed && called_ns - lock->confirmed_ns < LOCK_FRESH_NS) {
         return ST_OK;
     }
-    enum fs_status status = ST_OK;
-    pthread_mutex_lock(&lock->mutex);
+    LOCK_SCOPE(&lock->mutex);
     if (lock->lost[0] != '\0') {
-        status = err_set(err, ST_REFUSED, "%s", lock->lost);
+        return err_set(err, ST_REFUSED, "%s", lock->lost);
     } else if (lock->is_followed) {
-        status = check_followed(lock, err);
+        TRY(check_followed(lock, err));
     } else {
-        status = renew_for_change(lock, called_ns, err);
+        TRY(renew_for_change(lock, called_ns, err));
     }
-    pthread_mutex_unlock(&lock->mutex);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status lock_check(struct lock *lock, struct err *err)
@@ -623,12 +607,10 @@ void lock_describe_gaps(struct lock *lock, struct strbuf *out)
 
 enum fs_status lock_announce_regions(struct lock *lock, struct err *err)
 {
-    pthread_mutex_lock(&lock->mutex);
+    LOCK_SCOPE(&lock->mutex);
     lock->is_regional = true;
-    enum fs_status status = lock->lost[0] != '\0' ? err_set(err, ST_REFUSED, "%s", lock->lost)
-                                                  : lock_put(lock, true, err);
-    pthread_mutex_unlock(&lock->mutex);
-    return status;
+    return lock->lost[0] != '\0' ? err_set(err, ST_REFUSED, "%s", lock->lost)
+                                 : lock_put(lock, true, err);
 }
 
 bool lock_is_regional(const struct lock *lock)

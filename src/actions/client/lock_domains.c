@@ -75,10 +75,8 @@ static void update_marks(struct lock_set *set, bool acknowledges_split)
 
 static bool is_held(struct side *side)
 {
-    pthread_mutex_lock(&side->set->mutex);
-    bool is_so = side->is_held;
-    pthread_mutex_unlock(&side->set->mutex);
-    return is_so;
+    LOCK_SCOPE(&side->set->mutex);
+    return side->is_held;
 }
 
 /* Record the result of a write or of an attempt to take the lock. Hold the lock's mutex. */
@@ -109,10 +107,9 @@ static void take_result(struct side *side, enum fs_status status, const struct e
 static bool load_mark(struct side *side)
 {
     struct lock_mark *mark = &side->lock->mark;
-    pthread_mutex_lock(&side->set->mutex);
+    LOCK_SCOPE(&side->set->mutex);
     bool differs = mark->count != side->mark.count || strcmp(mark->run, side->mark.run) != 0;
     *mark = side->mark;
-    pthread_mutex_unlock(&side->set->mutex);
     return differs;
 }
 
@@ -141,7 +138,8 @@ static enum fs_status refresh(struct side *side, int64_t fresh_ns, struct err *e
     if (status == ST_AGAIN) {
         return err_set(err, ST_TIMEOUT, "the heartbeat of run %s has not expired yet", view.run);
     }
-    return status == ST_OK ? lock_acquire(lock, side->set->permit, &view, err) : status;
+    TRY(status);
+    return lock_acquire(lock, side->set->permit, &view, err);
 }
 
 /* is_needed: also try a lock that is lacking. */
@@ -152,13 +150,12 @@ static enum fs_status confirm(struct side *side, bool is_needed, int64_t fresh_n
     if (!is_needed && !is_held(side)) {
         return status; /* its thread may keep the mutex for the length of a timeout */
     }
-    pthread_mutex_lock(&side->lock->mutex);
+    LOCK_SCOPE(&side->lock->mutex);
     if (is_needed || is_held(side)) {
         status = refresh(side, fresh_ns, &why);
         (void)err_set(&named, status, "the lock in %s: %.400s", side->lock->region, why.text);
         take_result(side, status, &named);
     }
-    pthread_mutex_unlock(&side->lock->mutex);
     return status == ST_OK ? ST_OK : err_set(err, status, "%s", named.text);
 }
 
@@ -198,11 +195,8 @@ static size_t confirm_held(struct lock_set *set)
 
 static enum fs_status check_not_lost(struct lock_set *set, struct err *err)
 {
-    pthread_mutex_lock(&set->mutex);
-    enum fs_status status =
-        set->lost[0] != '\0' ? err_set(err, ST_REFUSED, "%s", set->lost) : ST_OK;
-    pthread_mutex_unlock(&set->mutex);
-    return status;
+    LOCK_SCOPE(&set->mutex);
+    return set->lost[0] != '\0' ? err_set(err, ST_REFUSED, "%s", set->lost) : ST_OK;
 }
 
 enum fs_status lock_set_check(struct lock_set *set, const char *region, struct err *err)
@@ -307,6 +301,14 @@ static enum fs_status create_sides(struct lock_set *set, const struct lock *whol
     return ST_OK;
 }
 
+static enum fs_status take_sides(struct lock *whole, const struct lock_options *options,
+                                 struct lock_set *set, struct err *err)
+{
+    TRY(create_sides(set, whole, options, err));
+    TRY(await_holders(set, err));
+    return take_responding(set, options, err);
+}
+
 enum fs_status lock_set_take(struct lock *whole, const struct lock_options *options,
                              struct err *err)
 {
@@ -316,9 +318,7 @@ enum fs_status lock_set_take(struct lock *whole, const struct lock_options *opti
     }
     lock_init_sync(&set->mutex, &set->stop);
     set->permit = options->permit;
-    enum fs_status status = create_sides(set, whole, options, err);
-    status = status == ST_OK ? await_holders(set, err) : status;
-    status = status == ST_OK ? take_responding(set, options, err) : status;
+    enum fs_status status = take_sides(whole, options, set, err);
     whole->epoch = choose_epoch(set, options->region);
     for (size_t i = 0; i < set->count && status == ST_OK; i++) {
         status = thread_start(&set->sides[i].thread, tend, &set->sides[i], err);
@@ -336,7 +336,7 @@ void lock_set_describe(struct lock_set *set, struct strbuf *out)
 {
     char split[LOCK_SPLIT_BYTES];
     strbuf_put(out, set->count > 1 ? "" : "the run did not hold the other region's lock");
-    pthread_mutex_lock(&set->mutex);
+    LOCK_SCOPE(&set->mutex);
     for (size_t i = 0; i < set->count; i++) {
         const struct side *side = &set->sides[i];
         if (!side->is_held || side->is_late) {
@@ -348,7 +348,6 @@ void lock_set_describe(struct lock_set *set, struct strbuf *out)
     if (find_split(set, split)) {
         STRBUF_PUT(out, out->length > 0 ? "; " : "", split);
     }
-    pthread_mutex_unlock(&set->mutex);
 }
 
 /* A lock that cannot be released was lacking at the end, so a second round marks the others. */

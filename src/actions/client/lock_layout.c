@@ -12,6 +12,7 @@
 #include "api_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/small_json.h"
@@ -42,7 +43,7 @@ const char *lock_region_of(struct api *api, const char *stream)
 static enum lock_layout list_through(struct api *api, const char *region, struct lock_streams *out)
 {
     char name[OWN_NAME_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *body = JSON_BODY(JSON_TEXT("subject", OWN_LOCK_SUBJECT "*"));
     const struct api_request request = {
         .region = region, .subject = JS_STREAM_NAMES, .body = body, .wait_ns = LOCK_WAIT_NS / 2};
@@ -60,7 +61,6 @@ static enum lock_layout list_through(struct api *api, const char *region, struct
             text_copy(out->names[out->count++], OWN_NAME_BYTES, name);
         }
     }
-    api_reply_end(&reply);
     if (!is_read) {
         return LAYOUT_UNKNOWN;
     }
@@ -80,11 +80,9 @@ enum lock_layout lock_list(struct api *api, const char *region, struct lock_stre
 
 bool lock_key_responds(struct api *api, const struct lock_key *key, const char *region)
 {
-    struct api_reply reply = {0};
-    bool responds = lock_get(api, key, region, LOCK_PROMPT_NS, &reply, NULL) == ST_OK &&
-                    (reply.outcome == OUTCOME_OK || reply.status == LOCK_NO_KEY);
-    api_reply_end(&reply);
-    return responds;
+    API_REPLY(reply);
+    return lock_get(api, key, region, LOCK_PROMPT_NS, &reply, NULL) == ST_OK &&
+           (reply.outcome == OUTCOME_OK || reply.status == LOCK_NO_KEY);
 }
 
 /* Without a meta leader, every configured region may have one. False if none responds. */
@@ -121,10 +119,9 @@ enum lock_layout lock_find(struct api *api, const char *region, const char *run,
 
 void lock_remember(struct api *api, const struct lock_streams *streams)
 {
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     api->pool->locks = *streams;
     api->pool->locks_until_ns = clock_boot_ns() + 2 * LOCK_BEAT_NS;
-    pthread_mutex_unlock(&api->pool->mutex);
 }
 
 void lock_recall(struct api *api, struct lock_streams *out)
@@ -133,8 +130,7 @@ void lock_recall(struct api *api, struct lock_streams *out)
     if (api == NULL) {
         return;
     }
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     *out = api->pool->locks;
     out->count = clock_boot_ns() < api->pool->locks_until_ns ? out->count : 0;
-    pthread_mutex_unlock(&api->pool->mutex);
 }

@@ -12,7 +12,6 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "lock_impl.h"
 
 void lock_decode(struct lock_view *out, const char *text, size_t length, const char *run)
@@ -46,13 +45,10 @@ void lock_decode(struct lock_view *out, const char *text, size_t length, const c
  * all. */
 static bool is_missing(struct api *api, const char *region)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = region, .subject = JS_STREAM_INFO LOCK_STREAM, .wait_ns = LOCK_WAIT_NS / 2};
-    bool is_missing =
-        api_read(api, &request, &reply, NULL) == ST_OK && reply.code == JS_ERR_NO_STREAM;
-    api_reply_end(&reply);
-    return is_missing;
+    return api_read(api, &request, &reply, NULL) == ST_OK && reply.code == JS_ERR_NO_STREAM;
 }
 
 /* Of several regions' locks, the one with the highest rank decides. */
@@ -113,7 +109,8 @@ static enum fs_status read_domains(struct api *api, const char *run, struct lock
     }
     out->is_across_domains = true;
     text_copy(out->silent_regions, sizeof(out->silent_regions), names);
-    if (status == ST_OK && out->state != LOCK_MISSING) {
+    TRY(status);
+    if (out->state != LOCK_MISSING) {
         char split[LOCK_SPLIT_BYTES];
         bool is_split = lock_marks_split(marks, all.names, all.count, split);
         text_copy(out->why, sizeof(out->why), is_split ? split : silent);
@@ -121,7 +118,7 @@ static enum fs_status read_domains(struct api *api, const char *run, struct lock
             out->region[0] = '\0';
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* A holder has the key of every stream, so the first that responds is enough. That of `region` is tried first. */
@@ -196,7 +193,7 @@ enum fs_status lock_get(struct api *api, const struct lock_key *key, const char 
 enum fs_status lock_read_key(struct api *api, const struct lock_key *key, const char *region,
                              const char *run, struct lock_view *out, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     region = api_route_to(api, region);
     int64_t begin_ns = clock_mono_ns();
     *out = (struct lock_view){.state = LOCK_SILENT, .age_ns = -1};
@@ -216,6 +213,5 @@ enum fs_status lock_read_key(struct api *api, const struct lock_key *key, const 
             own_region_note(api, region, true);
         }
     }
-    api_reply_end(&reply);
     return status;
 }

@@ -18,6 +18,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
 #include "lock_impl.h"
@@ -118,7 +119,6 @@ static enum fs_status take_list(struct lock *whole, const struct lock_streams *l
                                 struct err *err)
 {
     struct lock_regions *set = whole->regions;
-    enum fs_status status = ST_OK;
     size_t kept = 0;
     bool has_taken = false;
     for (size_t i = 0; i < set->count; i++) {
@@ -133,12 +133,12 @@ static enum fs_status take_list(struct lock *whole, const struct lock_streams *l
     if (set->was_held && !has_taken) {
         return err_set(err, ST_REFUSED, "the lock was lost: another run has deleted its stream");
     }
-    for (size_t i = 0; i < list->count && status == ST_OK; i++) {
+    for (size_t i = 0; i < list->count; i++) {
         if (find_member(set, list->names[i]) == NULL) {
-            status = add_member(whole, list->names[i], err);
+            TRY(add_member(whole, list->names[i], err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* The connection of a region whose stream is held, which is known to work. */
@@ -233,9 +233,8 @@ static enum fs_status write_members(struct lock *whole, struct err *err)
 /* Consoles and observers read the holder from the closed bucket. Nothing depends on this write. */
 static void show_holder(const struct lock *whole, bool is_held)
 {
-    struct api_reply reply = {0};
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(text);
     lock_print_value(whole, is_held, &text);
     const struct api_request request = {.region = api_route_to(whole->api, choose_route(whole)),
                                         .subject = OWN_HOLDER_SUBJECT,
@@ -245,8 +244,6 @@ static void show_holder(const struct lock *whole, bool is_held)
     if (!text.has_failed) {
         (void)api_send(whole->api, &request, &reply, NULL);
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&text);
 }
 
 /* ---- deleting a silent stream ---- */
@@ -269,15 +266,16 @@ static const struct member *find_due(const struct lock_regions *set)
 /* A request about a dead stream commits without a reply, so the list shows the result. */
 static enum fs_status delete_stream(struct lock *whole, const char *stream, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *region = api_route_to(whole->api, choose_route(whole));
     int64_t wait_ns = BRIEF_NS - api_round_trip_ns(whole->api, region);
     const struct api_request request = {.region = region,
                                         .subject = JS_SUBJECT(JS_STREAM_DELETE, stream),
                                         .wait_ns = wait_ns > 0 ? wait_ns : 1};
-    enum fs_status status = permit_check_valid(whole->regions->permit, err);
-    status = status == ST_OK ? api_send(whole->api, &request, &reply, err) : status;
+    TRY(permit_check_valid(whole->regions->permit, err));
+    TRY(api_send(whole->api, &request, &reply, err));
     struct wait wait = wait_begin(WAIT_LOCK_DELETED);
+    enum fs_status status = ST_OK;
     while (status == ST_OK && (status = list_members(whole, err)) == ST_OK &&
            find_member(whole->regions, stream) != NULL) {
         if (reply.is_unsent || !wait_retry(&wait)) {
@@ -286,7 +284,6 @@ static enum fs_status delete_stream(struct lock *whole, const char *stream, stru
                         stream, reply.text);
         }
     }
-    api_reply_end(&reply);
     return status;
 }
 
@@ -418,11 +415,15 @@ enum fs_status lock_regions_take(struct lock *whole, const struct lock_options *
         (uint64_t)(clock_wall_ns() / NS_PER_MS); /* each stream counts its own revisions */
     struct wait wait = wait_begin(WAIT_LOCK_TAKE);
     enum fs_status status = take_list(whole, streams, &why);
-    status = status == ST_OK ? lock_regions_put(whole, true, &why) : status;
+    if (status == ST_OK) {
+        status = lock_regions_put(whole, true, &why);
+    }
     while (status == ST_TIMEOUT && wait_retry(&wait)) {
         err_reset(&why);
         status = permit_check_valid(options->permit, &why);
-        status = status == ST_OK ? lock_regions_put(whole, true, &why) : status;
+        if (status == ST_OK) {
+            status = lock_regions_put(whole, true, &why);
+        }
     }
     if (status != ST_OK) {
         release(whole);
@@ -442,24 +443,22 @@ void lock_regions_free(struct lock_regions *set)
 
 void lock_note_rescue(struct lock *lock)
 {
-    pthread_mutex_lock(&lock->mutex);
+    LOCK_SCOPE(&lock->mutex);
     if (lock->regions != NULL) {
         lock->regions->awaits_rescue = false;
     }
-    pthread_mutex_unlock(&lock->mutex);
 }
 
 void lock_expect_stream(struct lock *whole)
 {
-    pthread_mutex_lock(&whole->mutex);
+    LOCK_SCOPE(&whole->mutex);
     whole->regions->must_list = whole->regions->is_growing = true;
-    pthread_mutex_unlock(&whole->mutex);
 }
 
 /* ST_AGAIN while the stream has another run's value. */
 static enum fs_status try_adoption(struct lock *whole, const char *stream, struct err *err)
 {
-    pthread_mutex_lock(&whole->mutex);
+    LOCK_SCOPE(&whole->mutex);
     enum fs_status status = whole->lost[0] != '\0' ? err_set(err, ST_REFUSED, "%s", whole->lost)
                                                    : lock_regions_put(whole, true, err);
     const struct member *member = find_member(whole->regions, stream);
@@ -467,7 +466,6 @@ static enum fs_status try_adoption(struct lock *whole, const char *stream, struc
         whole->regions->must_list = whole->regions->is_growing = false;
         status = status == ST_TIMEOUT && member->hold == HOLD_AWAITED ? ST_AGAIN : status;
     }
-    pthread_mutex_unlock(&whole->mutex);
     return status;
 }
 
@@ -488,10 +486,8 @@ enum fs_status lock_adopt_stream(struct lock *whole, const char *stream, struct 
 
 const char *lock_dropped_region(struct lock *lock)
 {
-    pthread_mutex_lock(&lock->mutex);
-    const char *region = lock->regions != NULL ? lock->regions->dropped_region : NULL;
-    pthread_mutex_unlock(&lock->mutex);
-    return region;
+    LOCK_SCOPE(&lock->mutex);
+    return lock->regions != NULL ? lock->regions->dropped_region : NULL;
 }
 
 bool lock_has_meta_leader(struct lock *lock)

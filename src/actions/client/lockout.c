@@ -13,6 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/login_refusal.h"
 
 #define CONNECT_NS (5 * NS_PER_S)
@@ -36,12 +37,10 @@ static bool has_link(const struct api_pool *pool, const char *region, bool is_re
 static bool await_links(struct api_pool *pool, const char *region, bool is_refused,
                         int64_t until_ns)
 {
-    pthread_mutex_lock(&pool->mutex);
+    LOCK_SCOPE(&pool->mutex);
     while (has_link(pool, region, is_refused) && api_wait_until(pool, until_ns)) {
     }
-    bool is_locked_out = has_link(pool, region, true);
-    pthread_mutex_unlock(&pool->mutex);
-    return is_locked_out;
+    return has_link(pool, region, true);
 }
 
 bool lockout_is_in_force(struct api *api, const char *region)
@@ -53,7 +52,7 @@ static enum fs_status publish(struct api *api, const char *region, const char *e
                               struct err *err)
 {
     char key[ACCOUNT_BYTES] = "", subject[ACCOUNT_BYTES + 32];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     (void)json_get_text(json_span_text(event), "acc", key, sizeof(key));
     (void)snprintf(subject, sizeof(subject), DEAD_CONNECTIONS_PREFIX "%s" DEAD_CONNECTIONS_SUFFIX,
                    key);
@@ -62,35 +61,30 @@ static enum fs_status publish(struct api *api, const char *region, const char *e
                                         .subject = subject,
                                         .body = event,
                                         .is_unanswered = true};
-    enum fs_status status = api_send(api, &request, &reply, err);
-    if (status == ST_OK && reply.is_unsent) {
-        status = err_set(err, ST_REFUSED, "%s", reply.text);
+    TRY(api_send(api, &request, &reply, err));
+    if (reply.is_unsent) {
+        return err_set(err, ST_REFUSED, "%s", reply.text);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status lockout_release(struct api *api, const struct dead_connections *dead,
                                struct err *err)
 {
-    struct strbuf event;
-    enum fs_status status = ST_OK;
-    strbuf_init(&event, alloc_heap());
-    for (const char *line = dead->events.text; status == ST_OK && *line != '\0';) {
+    TEXT_BUF(event);
+    for (const char *line = dead->events.text; *line != '\0';) {
         size_t length = strcspn(line, "\n");
         strbuf_reset(&event);
         strbuf_put_bytes(&event, line, length);
-        status = event.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                  : publish(api, dead->survivor, event.text, err);
+        TRY(strbuf_check(&event, err));
+        TRY(publish(api, dead->survivor, event.text, err));
         line += length + 1;
     }
-    strbuf_destroy(&event);
-    if (status == ST_OK &&
-        await_links(api->pool, dead->survivor, true, clock_mono_ns() + ADMIT_NS)) {
+    if (await_links(api->pool, dead->survivor, true, clock_mono_ns() + ADMIT_NS)) {
         return err_set(err, ST_TIMEOUT,
                        "the limit is still reached: raise it, allow operator.sys to publish "
                        "to " DEAD_CONNECTIONS_PREFIX "*" DEAD_CONNECTIONS_SUFFIX
                        ", or wait until 4 minutes after the crash");
     }
-    return status;
+    return ST_OK;
 }

@@ -13,6 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 
 #define SILENT_NS (10 * NS_PER_S)
 
@@ -59,11 +60,9 @@ struct own_regions own_regions_all(struct api *api, const char *region)
 bool own_region_is_connected(struct api *api, const char *region)
 {
     (void)api_route_to(api, region); /* waits for the first connection attempt */
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     const struct api_link *link = find_link(api->pool, region);
-    bool is_up = link != NULL && link->is_up;
-    pthread_mutex_unlock(&api->pool->mutex);
-    return is_up;
+    return link != NULL && link->is_up;
 }
 
 bool own_region_responds(struct api *api, const char *region)
@@ -71,11 +70,9 @@ bool own_region_responds(struct api *api, const char *region)
     if (!own_region_is_connected(api, region)) {
         return false;
     }
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     const struct api_link *link = find_link(api->pool, region);
-    bool responds = link != NULL && clock_mono_ns() >= link->silent_until_ns;
-    pthread_mutex_unlock(&api->pool->mutex);
-    return responds;
+    return link != NULL && clock_mono_ns() >= link->silent_until_ns;
 }
 
 void own_region_note(struct api *api, const char *region, bool is_silent)
@@ -83,12 +80,11 @@ void own_region_note(struct api *api, const char *region, bool is_silent)
     if (!own_regions_are_many(api)) {
         return;
     }
-    pthread_mutex_lock(&api->pool->mutex);
+    LOCK_SCOPE(&api->pool->mutex);
     struct api_link *link = find_link(api->pool, region);
     if (link != NULL) {
         link->silent_until_ns = is_silent ? clock_mono_ns() + SILENT_NS : 0;
     }
-    pthread_mutex_unlock(&api->pool->mutex);
 }
 
 static struct own_regions select_regions(struct api *api, const struct own_regions *all,

@@ -16,7 +16,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/wide.h"
 #include "lock_impl.h"
@@ -72,25 +71,24 @@ static enum own_stream_state read_stream(struct restore *restore)
 static enum fs_status delete_stream(const struct restore *restore, const char *stream,
                                     struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct own_stream_report report = {0};
     struct api *api = restore->region->api;
     const struct api_request request = {.region = api_route_to(api, restore->region->region),
                                         .subject = JS_SUBJECT(JS_STREAM_DELETE, stream),
                                         .wait_ns = DELETE_REPLY_NS};
-    enum fs_status status = permit_check(restore->permit, err);
-    status = status == ST_OK ? lock_check(restore->lock, err) : status;
-    status = status == ST_OK ? api_send(api, &request, &reply, err) : status;
+    TRY(permit_check(restore->permit, err));
+    TRY(lock_check(restore->lock, err));
+    TRY(api_send(api, &request, &reply, err));
     struct wait wait = wait_begin(WAIT_OWN_DELETED);
-    while (status == ST_OK && reply.outcome != OUTCOME_OK && reply.code != JS_ERR_NO_STREAM &&
+    while (reply.outcome != OUTCOME_OK && reply.code != JS_ERR_NO_STREAM &&
            (own_read(restore->region, stream, &report, NULL) || report.state != OWN_MISSING)) {
         if (reply.is_unsent || !wait_retry(&wait)) {
-            status = err_set(err, ST_TIMEOUT, "cannot confirm that %.100s is deleted: %.300s",
-                             stream, reply.text);
+            return err_set(err, ST_TIMEOUT, "cannot confirm that %.100s is deleted: %.300s", stream,
+                           reply.text);
         }
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status restore_bucket(const struct restore *restore, enum own_stream_state state,
@@ -98,8 +96,7 @@ static enum fs_status restore_bucket(const struct restore *restore, enum own_str
 {
     struct own_streams_options like;
     struct own_stream_report report;
-    struct strbuf metadata;
-    strbuf_init(&metadata, alloc_heap());
+    TEXT_BUF(metadata);
     enum fs_status status = own_read_deployment(restore->region, &metadata, &like)
                                 ? ST_OK
                                 : err_set(err, ST_TIMEOUT, "cannot read the lock's streams");
@@ -107,9 +104,8 @@ static enum fs_status restore_bucket(const struct restore *restore, enum own_str
         status = delete_stream(restore, restore->stream, err);
     }
     const struct own_variant closed = own_closed_bucket(metadata.text);
-    status = status == ST_OK ? own_create(&like, restore->permit, &closed, &report, err) : status;
-    strbuf_destroy(&metadata);
-    return status;
+    TRY(status);
+    return own_create(&like, restore->permit, &closed, &report, err);
 }
 
 static enum fs_status recreate(struct restore *restore, enum own_stream_state state,
@@ -134,7 +130,8 @@ static enum fs_status recreate(struct restore *restore, enum own_stream_state st
     variant.edits[own_edit_count(&variant)] = (struct edit){"allow_direct", "false"};
     like.servers = (unsigned)copy.config.num_replicas;
     like.most_bytes = wide_signed(copy.config.max_bytes);
-    return status == ST_OK ? own_create(&like, restore->permit, &variant, &report, err) : status;
+    TRY(status);
+    return own_create(&like, restore->permit, &variant, &report, err);
 }
 
 static enum fs_status await_messages(struct restore *restore, struct err *err)
@@ -168,11 +165,9 @@ static enum fs_status open_stream(struct restore *restore, struct err *err)
                    own_stream_table[restore->which].subject);
     const struct own_variant open = {
         .edits = {{"sources", NULL}, {"subjects", subjects}, {"allow_direct", "true"}}};
-    enum fs_status status = await_messages(restore, err);
-    status = status == ST_OK ? lock_check(restore->lock, err) : status;
-    return status == ST_OK ? own_update(restore->region, restore->permit,
-                                        json_span_buf(&restore->info), &open, err)
-                           : status;
+    TRY(await_messages(restore, err));
+    TRY(lock_check(restore->lock, err));
+    return own_update(restore->region, restore->permit, json_span_buf(&restore->info), &open, err);
 }
 
 /* This region's goes last, because it marks the restore as unfinished. */
@@ -180,14 +175,13 @@ static enum fs_status delete_copies(const struct restore *restore, struct err *e
 {
     char name[OWN_NAME_BYTES];
     const struct own_regions regions = own_regions_configured(restore->region->api);
-    enum fs_status status = ST_OK;
-    for (size_t i = 0; i < regions.count && status == ST_OK; i++) {
+    for (size_t i = 0; i < regions.count; i++) {
         if (strcmp(own_name(name, own_copy_prefix(restore->which), regions.names[i]),
                    restore->copy) != 0) {
-            status = delete_stream(restore, name, err);
+            TRY(delete_stream(restore, name, err));
         }
     }
-    return status == ST_OK ? delete_stream(restore, restore->copy, err) : status;
+    return delete_stream(restore, restore->copy, err);
 }
 
 /* ST_END if there is nothing to do, or no copy to do it with. */
@@ -209,11 +203,13 @@ static enum fs_status restore_stream(struct restore *restore, bool is_other_dead
     if (!is_lost && (state != OWN_EXISTS || !was_begun)) {
         return ST_END;
     }
-    enum fs_status status = is_lost ? recreate(restore, state, err) : ST_OK;
-    if (status == ST_OK && (is_lost || has_sources(&restore->info))) {
-        status = open_stream(restore, err);
+    if (is_lost) {
+        TRY(recreate(restore, state, err));
     }
-    return status == ST_OK ? delete_copies(restore, err) : status;
+    if (is_lost || has_sources(&restore->info)) {
+        TRY(open_stream(restore, err));
+    }
+    return delete_copies(restore, err);
 }
 
 struct survey {
@@ -229,11 +225,10 @@ static void survey_stream(void *context, size_t index)
     const char *prefix = own_copy_prefix(which);
     char copy[OWN_NAME_BYTES];
     struct own_stream_report report;
-    struct strbuf info;
     if (survey->needs_restore) {
         return;
     }
-    strbuf_init(&info, alloc_heap());
+    TEXT_BUF(info);
     bool is_needed = false;
     if (index % 2 == 0) {
         is_needed = !own_read(survey->region, own_stream_table[which].stream, &report, NULL);
@@ -244,7 +239,6 @@ static void survey_stream(void *context, size_t index)
     if (is_needed) {
         survey->needs_restore = true;
     }
-    strbuf_destroy(&info);
 }
 
 bool own_needs_restore(const struct own_streams_options *region)

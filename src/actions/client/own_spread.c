@@ -58,9 +58,8 @@ bool own_read_deployment(const struct own_streams_options *region, struct strbuf
 {
     struct own_stream_report report;
     struct lock_streams held;
-    struct strbuf info;
     bool is_read = false;
-    strbuf_init(&info, alloc_heap());
+    TEXT_BUF(info);
     lock_recall(region->api, &held);
     for (size_t i = 0; i <= held.count && !is_read; i++) {
         is_read = own_read(region, i < held.count ? held.names[i] : LOCK_STREAM, &report, &info);
@@ -70,7 +69,6 @@ bool own_read_deployment(const struct own_streams_options *region, struct strbuf
         own_put_deployment(json_span_buf(&info), out);
         take_limits(json_span_buf(&info), like);
     }
-    strbuf_destroy(&info);
     return is_read && !out->has_failed;
 }
 
@@ -112,28 +110,23 @@ enum fs_status own_update(const struct own_streams_options *options, const struc
 {
     char name[OWN_NAME_BYTES] = "";
     struct json_span config = json_get(info, "config");
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(body);
     (void)json_get_text(config, "name", name, sizeof(name));
-    enum fs_status status = permit_check(permit, err);
-    if (status == ST_OK) {
-        status = edit_object(config.text, config.length, changes->edits, own_edit_count(changes),
-                             &body, err);
-    }
+    TRY(permit_check(permit, err));
+    TRY(edit_object(config.text, config.length, changes->edits, own_edit_count(changes), &body,
+                    err));
     const struct api_request request = {.region = api_route_to(options->api, options->region),
                                         .subject = JS_SUBJECT(JS_STREAM_UPDATE, name),
                                         .body = body.text};
-    status = status == ST_OK ? api_send(options->api, &request, &reply, err) : status;
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+    TRY(api_send(options->api, &request, &reply, err));
+    if (reply.outcome != OUTCOME_OK) {
         bool is_refused = reply.outcome == OUTCOME_REFUSED;
-        status = err_set(err, is_refused ? ST_REFUSED : ST_TIMEOUT, "%s %.100s: %.300s",
-                         is_refused ? "cannot update" : "cannot confirm the update of", name,
-                         reply.text);
+        TRY(err_set(err, is_refused ? ST_REFUSED : ST_TIMEOUT, "%s %.100s: %.300s",
+                    is_refused ? "cannot update" : "cannot confirm the update of", name,
+                    reply.text));
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    return status;
+    return ST_OK;
 }
 
 /* ---- reading ---- */
@@ -175,15 +168,12 @@ int own_spread_missing(const struct own_streams_options *region)
 bool own_spread_is_denied(const struct own_streams_options *region)
 {
     char name[OWN_NAME_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct lock_key key = lock_key_of(name_in(name, OWN_LOCK, region->region));
     const char *route = api_route_to(region->api, region->region);
-    bool is_denied =
-        (api_probe(region->api, route, key.subject, &reply, NULL) == ST_OK && reply.is_denied) ||
-        (lock_get(region->api, &key, route, LOCK_PROMPT_NS, &reply, NULL) == ST_OK &&
-         reply.is_denied);
-    api_reply_end(&reply);
-    return is_denied;
+    return (api_probe(region->api, route, key.subject, &reply, NULL) == ST_OK && reply.is_denied) ||
+           (lock_get(region->api, &key, route, LOCK_PROMPT_NS, &reply, NULL) == ST_OK &&
+            reply.is_denied);
 }
 
 /* ---- creating ---- */
@@ -193,20 +183,14 @@ static enum fs_status add_lock(const struct own_streams_options *region,
 {
     char name[OWN_NAME_BYTES];
     struct own_streams_options like;
-    struct strbuf metadata;
-    strbuf_init(&metadata, alloc_heap());
-    enum fs_status status = own_read_deployment(region, &metadata, &like)
-                                ? lock_check(lock, err)
-                                : err_set(err, ST_TIMEOUT, "cannot read the lock's streams");
-    if (status == ST_OK) {
-        lock_expect_stream(lock);
-        status = own_create_lock(&like, permit, metadata.text, err);
+    TEXT_BUF(metadata);
+    if (!own_read_deployment(region, &metadata, &like)) {
+        return err_set(err, ST_TIMEOUT, "cannot read the lock's streams");
     }
-    if (status == ST_OK) {
-        status = lock_adopt_stream(lock, name_in(name, OWN_LOCK, region->region), err);
-    }
-    strbuf_destroy(&metadata);
-    return status;
+    TRY(lock_check(lock, err));
+    lock_expect_stream(lock);
+    TRY(own_create_lock(&like, permit, metadata.text, err));
+    return lock_adopt_stream(lock, name_in(name, OWN_LOCK, region->region), err);
 }
 
 static enum fs_status add_copy(const struct own_streams_options *region,
@@ -216,35 +200,31 @@ static enum fs_status add_copy(const struct own_streams_options *region,
     struct own_streams_options like = *region;
     struct own_stream_report report;
     struct own_source_texts texts;
-    struct strbuf info;
-    enum fs_status status = ST_OK;
-    strbuf_init(&info, alloc_heap());
+    TEXT_BUF(info);
     if (own_read(region, own_stream_table[which].stream, &report, &info)) {
         const struct own_variant copy =
             own_sourcing(which, name_in(name, which, region->region), json_span_buf(&info), &texts);
         take_limits(json_span_buf(&info), &like);
-        status = own_create(&like, permit, &copy, &report, err);
+        TRY(own_create(&like, permit, &copy, &report, err));
     } else if (report.state != OWN_MISSING) {
-        status = err_set(err, ST_TIMEOUT, "cannot read the %s: %.300s",
-                         own_stream_table[which].title, report.why);
+        return err_set(err, ST_TIMEOUT, "cannot read the %s: %.300s", own_stream_table[which].title,
+                       report.why);
     }
-    strbuf_destroy(&info);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status own_spread_to(const struct own_streams_options *region, const struct permit *permit,
                              struct lock *lock, struct err *err)
 {
     struct presence presence = {.region = region};
-    enum fs_status status = ST_OK;
     api_together(region->api, OWN_STREAM_COUNT, read_state, &presence);
-    for (enum own_stream which = 0; which < OWN_STREAM_COUNT && status == ST_OK; which++) {
+    for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
         if (presence.states[which] == OWN_MISSING) {
-            status = which == OWN_LOCK ? add_lock(region, permit, lock, err)
-                                       : add_copy(region, permit, which, err);
+            TRY(which == OWN_LOCK ? add_lock(region, permit, lock, err)
+                                  : add_copy(region, permit, which, err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* If the servers refuse the first lock stream, the bucket is opened again. */
@@ -253,9 +233,8 @@ static enum fs_status close_bucket(const struct own_streams_options *home,
 {
     struct own_streams_options like = *home;
     struct own_stream_report report;
-    struct strbuf info, metadata;
-    strbuf_init(&info, alloc_heap());
-    strbuf_init(&metadata, alloc_heap());
+    TEXT_BUF(info);
+    TEXT_BUF(metadata);
     enum fs_status status =
         own_read(home, LOCK_STREAM, &report, &info)
             ? lock_announce_regions(lock, err)
@@ -263,14 +242,12 @@ static enum fs_status close_bucket(const struct own_streams_options *home,
     own_put_deployment(json_span_buf(&info), &metadata);
     take_limits(json_span_buf(&info), &like);
     const struct own_variant closed = own_closed_bucket(metadata.text);
-    status =
-        status == ST_OK ? own_update(home, permit, json_span_buf(&info), &closed, err) : status;
+    TRY(status);
+    TRY(own_update(home, permit, json_span_buf(&info), &closed, err));
     if (status == ST_OK &&
         (status = own_create_lock(&like, permit, metadata.text, err)) == ST_REFUSED) {
         (void)own_update(home, permit, json_span_buf(&info), &(struct own_variant){0}, NULL);
     }
-    strbuf_destroy(&metadata);
-    strbuf_destroy(&info);
     return status;
 }
 
@@ -284,7 +261,9 @@ static enum fs_status spread_once(const struct own_streams_options regions[OWN_S
         status = close_bucket(&regions[0], locking->permit, lock, err);
         (status == ST_OK ? lock_leave : lock_give)(lock);
         lock = NULL;
-        status = status == ST_OK ? lock_take(&lock, locking, err) : status;
+        if (status == ST_OK) {
+            status = lock_take(&lock, locking, err);
+        }
     }
     if (status == ST_OK && !lock_is_regional(lock)) {
         status = err_set(err, ST_TIMEOUT, "the servers do not list the new lock stream yet");

@@ -18,7 +18,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/small_json.h"
 #include "lock_impl.h"
@@ -75,7 +74,7 @@ bool own_read(const struct own_streams_options *options, const char *stream,
               struct own_stream_report *report, struct strbuf *info)
 {
     struct api *api = options->api;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
     bool has_leader = false;
     const struct api_request request = {.region = api_route_to(api, options->region),
@@ -100,7 +99,6 @@ bool own_read(const struct own_streams_options *options, const char *stream,
         strbuf_reset(info);
         strbuf_put_bytes(info, reply.body.length > 0 ? reply.body.text : "", reply.body.length);
     }
-    api_reply_end(&reply);
     return has_leader;
 }
 
@@ -180,7 +178,8 @@ enum fs_status own_streams_read(const struct own_streams_options *options,
                              own_stream_table[which].title, out[which].why);
         }
     }
-    return status == ST_OK && is_any_missing ? check_other_accounts(options, out, err) : status;
+    TRY(status);
+    return is_any_missing ? check_other_accounts(options, out, err) : ST_OK;
 }
 
 /* ---- creating ---- */
@@ -196,17 +195,13 @@ static enum fs_status put_config(const struct own_streams_options *options,
 {
     char name[OWN_NAME_BYTES + 2];
     struct edit edits[OWN_EDITS_MOST + 1] = {{"name", name}};
-    struct strbuf base;
     (void)snprintf(name, sizeof(name), "\"%s\"", name_of_variant(variant));
     memcpy(edits + 1, variant->edits, sizeof(variant->edits));
-    strbuf_init(&base, alloc_heap());
+    TEXT_BUF(base);
     own_stream_config(variant->like, own_streams_cluster(options), options->servers, max_bytes,
                       &base);
-    enum fs_status status = base.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : edit_object(base.text, base.length, edits,
-                                                          own_edit_count(variant) + 1, out, err);
-    strbuf_destroy(&base);
-    return status;
+    TRY(strbuf_check(&base, err));
+    return edit_object(base.text, base.length, edits, own_edit_count(variant) + 1, out, err);
 }
 
 /* The gate for creates: it checks the permit, and sends only variants of own_stream_table. */
@@ -214,20 +209,15 @@ static enum fs_status send_create(const struct own_streams_options *options,
                                   const struct permit *permit, const struct own_variant *variant,
                                   int64_t max_bytes, struct api_reply *reply, struct err *err)
 {
-    struct strbuf body;
-    enum fs_status status = permit_check(permit, err);
-    if (status != ST_OK) {
-        return status;
-    }
-    strbuf_init(&body, alloc_heap());
-    status = put_config(options, variant, max_bytes, &body, err);
+    TRY(permit_check(permit, err));
+    TEXT_BUF(body);
+    enum fs_status status = put_config(options, variant, max_bytes, &body, err);
     const struct api_request request = {.region = api_route_to(options->api, options->region),
                                         .subject =
                                             JS_SUBJECT(JS_STREAM_CREATE, name_of_variant(variant)),
                                         .body = body.text};
-    status = status == ST_OK ? api_send(options->api, &request, reply, err) : status;
-    strbuf_destroy(&body);
-    return status;
+    TRY(status);
+    return api_send(options->api, &request, reply, err);
 }
 
 /* Is another attempt useful after this refusal? Adjusts max_bytes to what the account demands. */
@@ -282,18 +272,16 @@ enum fs_status own_create(const struct own_streams_options *options, const struc
     if (options->most_bytes > 0 && options->most_bytes < wanted_bytes) {
         wanted_bytes = options->most_bytes;
     }
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = ST_OK;
     do {
         status = send_create(options, permit, variant, max_bytes, &reply, err);
     } while (status == ST_OK && reply.outcome == OUTCOME_REFUSED &&
              should_retry(&reply, wanted_bytes, &max_bytes, &wait));
-    if (status == ST_OK) {
-        read_back(options, name_of_variant(variant), &reply, report);
-    }
-    api_reply_end(&reply);
-    if (status != ST_OK || report->state == OWN_CREATED) {
-        return status;
+    TRY(status);
+    read_back(options, name_of_variant(variant), &reply, report);
+    if (report->state == OWN_CREATED) {
+        return ST_OK;
     }
     bool is_refused = report->state == OWN_MISSING;
     return err_set(err, is_refused ? ST_REFUSED : ST_TIMEOUT, "%s the %s%s in %.64s: %.300s",
@@ -308,12 +296,9 @@ static enum fs_status create_first_lock(const struct own_streams_options *option
                                         const struct permit *permit, struct err *err)
 {
     struct own_streams_options like;
-    struct strbuf metadata;
-    strbuf_init(&metadata, alloc_heap());
+    TEXT_BUF(metadata);
     bool is_known = own_read_deployment(options, &metadata, &like);
-    enum fs_status status = own_create_lock(&like, permit, is_known ? metadata.text : NULL, err);
-    strbuf_destroy(&metadata);
-    return status;
+    return own_create_lock(&like, permit, is_known ? metadata.text : NULL, err);
 }
 
 enum fs_status own_streams_create(const struct own_streams_options *options,
@@ -321,17 +306,16 @@ enum fs_status own_streams_create(const struct own_streams_options *options,
                                   struct own_stream_report out[OWN_STREAM_COUNT], struct err *err)
 {
     struct lock_streams streams;
-    enum fs_status status = own_streams_read(options, out, err);
-    if (status == ST_OK && out[OWN_LOCK].state == OWN_EXISTS &&
-        !own_regions_are_many(options->api) &&
+    TRY(own_streams_read(options, out, err));
+    if (out[OWN_LOCK].state == OWN_EXISTS && !own_regions_are_many(options->api) &&
         lock_list(options->api, options->region, &streams) == LAYOUT_NONE) {
-        status = create_first_lock(options, permit, err);
+        TRY(create_first_lock(options, permit, err));
     }
-    for (enum own_stream which = 0; status == ST_OK && which < OWN_STREAM_COUNT; which++) {
+    for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
         if (out[which].state == OWN_MISSING) {
-            status =
-                own_create(options, permit, &(struct own_variant){.like = which}, &out[which], err);
+            TRY(own_create(options, permit, &(struct own_variant){.like = which}, &out[which],
+                           err));
         }
     }
-    return status;
+    return ST_OK;
 }

@@ -17,7 +17,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/permission.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/json_out.h"
@@ -55,8 +54,9 @@ enum fs_status pair_store_read(struct api *api, const char *region, struct api_r
     const struct api_request request = {.region = region, .subject = JS_STREAM_INFO PAIR_NOTES};
     enum fs_status status = api_read(widen(api), &request, reply, err);
     *notes = json_get(json_span_buf(&reply->body), "config");
-    return status != ST_OK || notes->length > 0 || reply->code == JS_ERR_NO_STREAM
-               ? status
+    TRY(status);
+    return notes->length > 0 || reply->code == JS_ERR_NO_STREAM
+               ? ST_OK
                : err_set(err, ST_TIMEOUT, "cannot read the stream " PAIR_NOTES " in %.64s: %.300s",
                          region, reply->text);
 }
@@ -64,12 +64,10 @@ enum fs_status pair_store_read(struct api *api, const char *region, struct api_r
 enum fs_status pair_store_find_promotion(struct api *api, const char *region, struct json_span info,
                                          struct promoted *out, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span notes = {0};
-    enum fs_status status = pair_store_read(api, region, &reply, &notes, err);
-    status = status == ST_OK && !promoted_find(notes, info, out) ? ST_END : status;
-    api_reply_end(&reply);
-    return status;
+    TRY(pair_store_read(api, region, &reply, &notes, err));
+    return !promoted_find(notes, info, out) ? ST_END : ST_OK;
 }
 
 /* ---- editing ---- */
@@ -77,17 +75,15 @@ enum fs_status pair_store_find_promotion(struct api *api, const char *region, st
 /* edit_object() or edit_metadata() in place. */
 static void edit_in_place(struct strbuf *config, struct edit edit, bool is_metadata)
 {
-    struct strbuf before = *config;
+    AUTO(strbuf_destroy) struct strbuf before = *config;
     strbuf_init(config, before.alloc);
     config->has_failed = (is_metadata ? edit_metadata : edit_object)(
                              before.text, before.length, &edit, 1, config, NULL) != ST_OK;
-    strbuf_destroy(&before);
 }
 
 static void edit_subjects(struct strbuf *config, struct json_span released, const char *reserved)
 {
-    struct strbuf subjects;
-    strbuf_init(&subjects, alloc_heap());
+    TEXT_BUF(subjects);
     struct json_out out = json_out(&subjects);
     json_open(&out, NULL, '[');
     for (struct json_list list = json_list(json_span_buf(config), "subjects");
@@ -101,7 +97,6 @@ static void edit_subjects(struct strbuf *config, struct json_span released, cons
     json_text_if_any(&out, NULL, reserved);
     json_close(&out, ']');
     edit_in_place(config, (struct edit){"subjects", subjects.text}, false);
-    strbuf_destroy(&subjects);
 }
 
 /* Returns true if the config has changed. */
@@ -109,11 +104,10 @@ static bool apply(const struct pair_change *change, struct strbuf *config)
 {
     struct json_span subjects = change->subjects;
     struct promoted record;
-    struct strbuf text;
     if (pair_subjects_match(subjects, PAIR_NOTES_SUBJECT)) {
         return false; /* farshore's stream would keep this one from getting its subjects */
     }
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     bool is_reserved = pair_is_reserved(json_span_buf(config), subjects);
     bool is_changed =
         is_reserved ? change->reservation == PAIR_RELEASE
@@ -129,7 +123,6 @@ static bool apply(const struct pair_change *change, struct strbuf *config)
         edit_in_place(config, (struct edit){text.text, change->note}, true);
         is_changed = true;
     }
-    strbuf_destroy(&text);
     return is_changed;
 }
 
@@ -139,12 +132,12 @@ static enum fs_status send_request(struct update *update, const char *subject, c
 {
     const struct api_request request = {.region = update->region, .subject = subject, .body = body};
     const struct api_reply *reply = &update->reply;
-    enum fs_status status =
-        api_change(update->api, update->right, &request, &update->reply, &update->err);
-    if (status != ST_OK || reply->outcome == OUTCOME_OK) {
-        return status;
+    TRY(api_change(update->api, update->right, &request, &update->reply, &update->err));
+    if (reply->outcome == OUTCOME_OK) {
+        return ST_OK;
     }
-    status = api_may_pass(reply) || reply->code == JS_ERR_NAME_IN_USE ? ST_TIMEOUT : ST_REFUSED;
+    enum fs_status status =
+        api_may_pass(reply) || reply->code == JS_ERR_NAME_IN_USE ? ST_TIMEOUT : ST_REFUSED;
     return err_set(&update->err, reply->code == JS_ERR_SUBJECTS_OVERLAP ? ST_AGAIN : status,
                    "cannot change the stream " PAIR_NOTES ": %.200s", reply->text);
 }
@@ -172,38 +165,35 @@ static enum fs_status create(struct update *update, struct strbuf *config, bool 
         edit_in_place(config, retries[i], false);
         status = send_request(update, subject, config->text);
     }
-    if (status == ST_OK) {
-        (void)send_request(update, JS_DURABLE_CREATE PAIR_NOTES ".unused",
-                           "{\"stream_name\":\"" PAIR_NOTES "\",\"config\":{\"durable_name\":"
-                           "\"unused\",\"ack_policy\":\"explicit\"}}");
-    }
-    return status;
+    TRY(status);
+    (void)send_request(update, JS_DURABLE_CREATE PAIR_NOTES ".unused",
+                       "{\"stream_name\":\"" PAIR_NOTES "\",\"config\":{\"durable_name\":"
+                       "\"unused\",\"ack_policy\":\"explicit\"}}");
+    return ST_OK;
 }
 
 /* Make the changes of `first` and of its joint requests in one update. */
 static enum fs_status try_update(struct update *update, const struct pair_request *first)
 {
     struct json_span notes = {0};
-    struct strbuf config;
-    enum fs_status status =
-        pair_store_read(update->api, update->region, &update->reply, &notes, &update->err);
+    TRY(pair_store_read(update->api, update->region, &update->reply, &notes, &update->err));
     bool exists = notes.length > 0, is_changed = false;
     notes = exists ? notes : json_span_text(first_config);
-    strbuf_init(&config, alloc_heap());
-    status = status == ST_OK ? plan_read_config(notes.text, notes.length, &config, &update->err)
-                             : status;
-    for (const struct pair_request *at = first; status == ST_OK && at != NULL; at = at->joint) {
+    TEXT_BUF(config);
+    TRY(plan_read_config(notes.text, notes.length, &config, &update->err));
+    for (const struct pair_request *at = first; at != NULL; at = at->joint) {
         for (size_t i = 0; i < at->count; i++) {
             is_changed = apply(&at->changes[i], &config) || is_changed;
         }
     }
-    if (status == ST_OK && is_changed) {
-        status = config.has_failed ? err_set(&update->err, ST_NO_MEMORY, "out of memory")
-                 : exists          ? send_request(update, JS_STREAM_UPDATE PAIR_NOTES, config.text)
-                                   : create(update, &config, first->changes[0].is_in_memory);
+    if (is_changed) {
+        if (config.has_failed) {
+            return err_no_memory(&update->err);
+        }
+        TRY(exists ? send_request(update, JS_STREAM_UPDATE PAIR_NOTES, config.text)
+                   : create(update, &config, first->changes[0].is_in_memory));
     }
-    strbuf_destroy(&config);
-    return status;
+    return ST_OK;
 }
 
 /* Each try begins with a read, which settles the unknown outcome of the one before. */

@@ -73,21 +73,21 @@ enum fs_status permit_check_valid(const struct permit *permit, struct err *err)
 
 enum fs_status permit_check(const struct permit *permit, struct err *err)
 {
-    enum fs_status status = permit_check_valid(permit, err);
-    return status == ST_OK && permit->is_limited
+    TRY(permit_check_valid(permit, err));
+    return permit->is_limited
                ? err_set(err, ST_REFUSED, "a rehearsal may change only its own streams")
-               : status;
+               : ST_OK;
 }
 
 enum fs_status permit_check_request(const struct permit *permit, const char *subject,
                                     const char *body, struct err *err)
 {
-    enum fs_status status = permit_check_valid(permit, err);
-    return status == ST_OK && permit->is_limited && !is_within_limit(permit, subject, body)
+    TRY(permit_check_valid(permit, err));
+    return permit->is_limited && !is_within_limit(permit, subject, body)
                ? err_set(err, ST_REFUSED,
                          "a rehearsal may change only its own streams: %.200s was not sent",
                          subject)
-               : status;
+               : ST_OK;
 }
 
 void permit_revoke(struct permit *permit)

@@ -16,7 +16,6 @@
 #include "farshore/base/number.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 
 #define ANSWER_NS NS_PER_S
 #define NOT_FOUND 404
@@ -59,8 +58,8 @@ enum fs_status api_publish(struct api *api, const struct permit *permit,
         return err_set(err, ST_INVALID, "%s is not a subject for farshore's shared state",
                        request->subject);
     }
-    enum fs_status status = permit_check(permit, err);
-    return status == ST_OK ? api_send(api, request, reply, err) : status;
+    TRY(permit_check(permit, err));
+    return api_send(api, request, reply, err);
 }
 
 /* ST_AGAIN: another process wrote the key first. */
@@ -68,7 +67,7 @@ static enum fs_status write_over(const struct shared_value *value, const char *t
                                  struct err *err)
 {
     char revision[NUMBER_TEXT_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     number_print_u64(revision, seq);
     const struct nats_header header = {"Nats-Expected-Last-Subject-Sequence", revision};
     const struct api_request request = {.region = api_route_to(value->api, value->region),
@@ -77,47 +76,40 @@ static enum fs_status write_over(const struct shared_value *value, const char *t
                                         .headers = &header,
                                         .header_count = 1,
                                         .wait_ns = ANSWER_NS};
-    enum fs_status status = api_publish(value->api, value->permit, &request, &reply, err);
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+    TRY(api_publish(value->api, value->permit, &request, &reply, err));
+    if (reply.outcome != OUTCOME_OK) {
         bool is_overtaken =
             reply.code == JS_ERR_WRONG_LAST_SEQ || reply.code == JS_ERR_WRITE_IN_FLIGHT;
-        status = err_set(err, is_overtaken ? ST_AGAIN : ST_TIMEOUT, "%s", reply.text);
+        TRY(err_set(err, is_overtaken ? ST_AGAIN : ST_TIMEOUT, "%s", reply.text));
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status change_once(const struct shared_value *value, struct err *err)
 {
-    struct api_reply reply = {0};
-    struct strbuf text;
+    API_REPLY(reply);
     const struct api_request request = {.region = api_route_to(value->api, value->region),
                                         .subject = keys[value->key].get_subject,
                                         .wait_ns = ANSWER_NS};
-    strbuf_init(&text, alloc_heap());
-    enum fs_status status = api_read(value->api, &request, &reply, err);
-    bool is_there = status == ST_OK && reply.outcome == OUTCOME_OK;
-    if (status == ST_OK && !is_there && reply.status != NOT_FOUND) {
-        status = err_set(err, ST_TIMEOUT, "%s", reply.text);
+    TEXT_BUF(text);
+    TRY(api_read(value->api, &request, &reply, err));
+    bool is_there = reply.outcome == OUTCOME_OK;
+    if (!is_there && reply.status != NOT_FOUND) {
+        return err_set(err, ST_TIMEOUT, "%s", reply.text);
     }
-    if (status == ST_OK && value->make(value->context, is_there ? reply.body.text : "",
-                                       is_there ? reply.body.length : 0, &text)) {
-        status = text.has_failed
-                     ? err_set(err, ST_NO_MEMORY, "out of memory")
-                     : write_over(value, text.text, is_there ? reply.stored_seq : 0, err);
+    if (value->make(value->context, is_there ? reply.body.text : "",
+                    is_there ? reply.body.length : 0, &text)) {
+        TRY(strbuf_check(&text, err));
+        TRY(write_over(value, text.text, is_there ? reply.stored_seq : 0, err));
     }
-    strbuf_destroy(&text);
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status change(const struct shared_value *value, struct err *err)
 {
-    enum fs_status status = permit_check(value->permit, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(permit_check(value->permit, err));
     struct wait wait = wait_begin(WAIT_VALUE_CONFLICT);
+    enum fs_status status = ST_OK;
     do {
         status = change_once(value, err);
     } while (status == ST_AGAIN && wait_retry(&wait));

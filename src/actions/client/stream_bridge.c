@@ -157,7 +157,7 @@ static void take_reply(struct stream_bridge *bridge, const struct nats_message *
 static void on_message(void *context, size_t subscription, const struct nats_message *message)
 {
     struct stream_bridge *bridge = context;
-    pthread_mutex_lock(&bridge->mutex);
+    LOCK_SCOPE(&bridge->mutex);
     if (subscription == SUB_REPLIES) {
         take_reply(bridge, message);
     } else if (bridge->options.kind == BRIDGE_OF_GETS && message->reply != NULL) {
@@ -165,33 +165,29 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
     } else if (bridge->options.kind == BRIDGE_OF_PULLS && subscription == SUB_REQUESTS) {
         take_pull(bridge, message);
     }
-    pthread_mutex_unlock(&bridge->mutex);
 }
 
 static void on_state(void *context, const struct nats_conn_report *report)
 {
     struct stream_bridge *bridge = context;
-    pthread_mutex_lock(&bridge->mutex);
+    LOCK_SCOPE(&bridge->mutex);
     bridge->is_up = report->state == CONN_UP;
     if (!bridge->is_denied && report->reason != NULL) {
         text_copy(bridge->problem, sizeof(bridge->problem), report->reason);
         bridge->is_denied = report->is_refused;
     }
     pthread_cond_broadcast(&bridge->changed);
-    pthread_mutex_unlock(&bridge->mutex);
 }
 
-static void on_trouble(void *context, enum nats_fault kind, const char *text, int64_t count)
+static void on_trouble(void *context, enum nats_fault kind, const char *text, int64_t)
 {
     struct stream_bridge *bridge = context;
-    (void)count;
-    pthread_mutex_lock(&bridge->mutex);
+    LOCK_SCOPE(&bridge->mutex);
     if (kind == NATS_FAULT_PERMISSION && !bridge->is_denied) {
         bridge->is_denied = true;
         text_copy(bridge->problem, sizeof(bridge->problem), text);
         pthread_cond_broadcast(&bridge->changed);
     }
-    pthread_mutex_unlock(&bridge->mutex);
 }
 
 /* ---- the bridge's thread, under the mutex ---- */
@@ -211,12 +207,11 @@ enum fs_status stream_bridge_pause(struct api *api, const struct api_right *righ
 static void take_off(struct stream_bridge *bridge, struct bridged_consumer *consumer)
 {
     const struct stream_bridge_options *options = &bridge->options;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     consumer->pulls.stage = BRIDGE_ENDED;
     pthread_mutex_unlock(&bridge->mutex);
     (void)stream_bridge_pause(options->api, &options->right, options->region, options->interim,
                               consumer->name, true, &reply, NULL);
-    api_reply_end(&reply);
     pthread_mutex_lock(&bridge->mutex);
 }
 
@@ -277,9 +272,8 @@ static void renew_lease(struct stream_bridge *bridge)
 static void *work(void *context)
 {
     struct stream_bridge *bridge = context;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    pthread_mutex_lock(&bridge->mutex);
+    TEXT_BUF(body);
+    LOCK_SCOPE(&bridge->mutex);
     while (!bridge->is_closing) {
         size_t fillers = FILLERS_AT_ONCE;
         bool is_busy = false;
@@ -297,8 +291,6 @@ static void *work(void *context)
         }
         await_change(bridge, is_busy || fillers == 0 ? BUSY_NS : IDLE_NS);
     }
-    pthread_mutex_unlock(&bridge->mutex);
-    strbuf_destroy(&body);
     return NULL;
 }
 
@@ -309,16 +301,14 @@ static enum fs_status connect_bridge(struct stream_bridge *bridge, struct err *e
     const struct stream_bridge_options *options = &bridge->options;
     bool is_of_gets = options->kind == BRIDGE_OF_GETS;
     size_t count = is_of_gets ? SUB_GETS_BY_BODY + 1 : SUB_FILLERS + bridge->count;
-    struct nats_subscription *subscriptions = calloc(count, sizeof(*subscriptions));
-    char (*subjects)[NATS_SUBJECT_BYTES] = calloc(count, sizeof(*subjects));
+    AUTO_FREE struct nats_subscription *subscriptions = calloc(count, sizeof(*subscriptions));
+    AUTO_FREE char (*subjects)[NATS_SUBJECT_BYTES] = calloc(count, sizeof(*subjects));
     struct nats_conn *conn = NULL;
     if (subscriptions == NULL || subjects == NULL) {
-        free(subscriptions);
-        free(subjects);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
-    enum fs_status status = api_name_inbox(options->api, options->region, bridge->inbox, err);
-    for (size_t i = 0; status == ST_OK && i < count; i++) {
+    TRY(api_name_inbox(options->api, options->region, bridge->inbox, err));
+    for (size_t i = 0; i < count; i++) {
         if (i == SUB_REPLIES) {
             (void)snprintf(subjects[i], NATS_SUBJECT_BYTES, "%s.*", bridge->inbox);
         } else if (is_of_gets) {
@@ -339,14 +329,11 @@ static enum fs_status connect_bridge(struct stream_bridge *bridge, struct err *e
                                                          .on_state = on_state,
                                                          .on_message = on_message,
                                                          .on_trouble = on_trouble}};
-    status = status == ST_OK ? api_connect_again(options->api, options->region, wanted, &conn, err)
-                             : status;
+    TRY(api_connect_again(options->api, options->region, wanted, &conn, err));
     pthread_mutex_lock(&bridge->mutex);
     bridge->conn = conn;
     pthread_mutex_unlock(&bridge->mutex);
-    free(subjects);
-    free(subscriptions);
-    return status;
+    return ST_OK;
 }
 
 /* Under the mutex. No consumer has the name PROBE, so these requests change nothing. A denial
@@ -371,7 +358,7 @@ static void send_probes(struct stream_bridge *bridge)
 static enum fs_status prove(struct stream_bridge *bridge, struct err *err)
 {
     int64_t until_ns = clock_mono_ns() + OPEN_NS;
-    pthread_mutex_lock(&bridge->mutex);
+    LOCK_SCOPE(&bridge->mutex);
     while (!bridge->is_proved && !bridge->is_denied && clock_mono_ns() < until_ns) {
         if (bridge->is_up && clock_mono_ns() - bridge->probed_ns > 2 * NS_PER_S) {
             send_probes(bridge);
@@ -389,7 +376,6 @@ static enum fs_status prove(struct stream_bridge *bridge, struct err *err)
                       bridge->options.region,
                       bridge->problem[0] != '\0' ? bridge->problem : "no response");
     bridge->rtt_ns = wide_clamp(bridge->rtt_ns, 0, BRIDGE_EXPIRES_NS / 4);
-    pthread_mutex_unlock(&bridge->mutex);
     return status;
 }
 
@@ -415,37 +401,31 @@ static struct stream_bridge *create(struct stream_bridges *bridges,
     }
     pthread_mutex_init(&bridge->mutex, NULL);
     (void)system_condition_init(&bridge->changed);
-    pthread_mutex_lock(&bridges->mutex);
+    LOCK_SCOPE(&bridges->mutex);
     bridge->next = bridges->first;
     bridges->first = bridge;
-    pthread_mutex_unlock(&bridges->mutex);
     return bridge;
 }
+
+DEFINE_AUTO(stream_bridge_close, struct stream_bridge *)
 
 enum fs_status stream_bridge_open(struct stream_bridges *bridges,
                                   const struct stream_bridge_options *options,
                                   struct stream_bridge **out, struct err *err)
 {
     stream_bridge_close(stream_bridge_find(bridges, options->kind, options->api, options->stream));
-    struct stream_bridge *bridge = create(bridges, options);
+    AUTO(stream_bridge_close_at) struct stream_bridge *bridge = create(bridges, options);
     if (bridge == NULL || bridge->step == NULL) {
-        stream_bridge_close(bridge);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
-    enum fs_status status = connect_bridge(bridge, err);
-    status = status == ST_OK ? prove(bridge, err) : status;
-    if (status == ST_OK) {
-        pthread_mutex_lock(&bridge->mutex);
-        renew_lease(bridge);
-        pthread_mutex_unlock(&bridge->mutex);
-        status = thread_start(&bridge->thread, work, bridge, err);
-    }
-    bridge->has_thread = status == ST_OK;
-    if (status != ST_OK) {
-        stream_bridge_close(bridge);
-        return status;
-    }
-    *out = bridge;
+    TRY(connect_bridge(bridge, err));
+    TRY(prove(bridge, err));
+    pthread_mutex_lock(&bridge->mutex);
+    renew_lease(bridge);
+    pthread_mutex_unlock(&bridge->mutex);
+    TRY(thread_start(&bridge->thread, work, bridge, err));
+    bridge->has_thread = true;
+    *out = TAKE(bridge);
     return ST_OK;
 }
 
@@ -484,14 +464,13 @@ struct stream_bridge *stream_bridge_find(struct stream_bridges *bridges, enum br
     if (bridges == NULL) {
         return NULL;
     }
-    pthread_mutex_lock(&bridges->mutex);
+    LOCK_SCOPE(&bridges->mutex);
     struct stream_bridge *bridge = bridges->first;
     while (bridge != NULL &&
            (bridge->options.kind != kind || !text_equal(bridge->options.stream, stream) ||
             strcmp(bridge->options.api->key, api->key) != 0)) {
         bridge = bridge->next;
     }
-    pthread_mutex_unlock(&bridges->mutex);
     return bridge;
 }
 

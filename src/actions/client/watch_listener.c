@@ -11,6 +11,7 @@
 #include "api_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/bucket_watch.h"
 #include "farshore/core/formats/js_api.h"
 
@@ -64,12 +65,11 @@ static void sweep(struct watch_listener *listener, const char *stream, struct wa
     }
 }
 
-static void on_message(void *context, size_t subscription, const struct nats_message *message)
+static void on_message(void *context, size_t, const struct nats_message *message)
 {
     struct watch_listener *listener = context;
     struct json_span body = json_span(message->data, message->length);
     char stream[STREAM_NAME_BYTES];
-    (void)subscription;
     enum watch_retry kind = watch_retry_of(message->subject, body, stream);
     if (kind == WATCH_NO_RETRY) {
         return;
@@ -77,7 +77,7 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
     struct json_span config = json_get(body, "config");
     bool can_be_held = kind == WATCH_CAN_BE_HELD && config.length <= REQUEST_BYTES_MOST;
     size_t length = can_be_held ? config.length : 0;
-    pthread_mutex_lock(&listener->mutex);
+    LOCK_SCOPE(&listener->mutex);
     if (listener->count == RETRIES_MOST && !listener->has_dropped) {
         sweep(listener, NULL, NULL);
     }
@@ -93,26 +93,22 @@ static void on_message(void *context, size_t subscription, const struct nats_mes
         listener->count++;
     }
     listener->has_dropped = listener->has_dropped || retry == NULL;
-    pthread_mutex_unlock(&listener->mutex);
 }
 
 static void on_state(void *context, const struct nats_conn_report *report)
 {
     struct watch_listener *listener = context;
-    pthread_mutex_lock(&listener->mutex);
+    LOCK_SCOPE(&listener->mutex);
     listener->up_ns = report->state == CONN_UP ? clock_mono_ns() : 0;
     listener->is_denied = listener->is_denied || report->is_refused;
-    pthread_mutex_unlock(&listener->mutex);
 }
 
-static void on_trouble(void *context, enum nats_fault kind, const char *text, int64_t count)
+static void on_trouble(void *context, enum nats_fault kind, const char *, int64_t)
 {
     struct watch_listener *listener = context;
-    (void)text, (void)count;
-    pthread_mutex_lock(&listener->mutex);
+    LOCK_SCOPE(&listener->mutex);
     listener->is_denied = listener->is_denied || kind == NATS_FAULT_PERMISSION;
     listener->has_dropped = listener->has_dropped || kind == NATS_FAULT_SLOW;
-    pthread_mutex_unlock(&listener->mutex);
 }
 
 static struct watch_listener *find(struct watch_listener *list, const struct api *api)

@@ -84,7 +84,7 @@ static bool publish(struct canary_load *load, uint64_t number, struct api_reply 
         (void)json_get_text(json_span_buf(&reply->body), "stream", stream, sizeof(stream));
     }
     bool is_acked = canary_is_stream(stream);
-    pthread_mutex_lock(&load->mutex);
+    LOCK_SCOPE(&load->mutex);
     struct canary_progress *progress = &load->progress;
     text_copy(progress->error, sizeof(progress->error),
               is_acked              ? ""
@@ -97,20 +97,18 @@ static bool publish(struct canary_load *load, uint64_t number, struct api_reply 
     } else {
         load->resent++;
     }
-    pthread_mutex_unlock(&load->mutex);
     return is_acked;
 }
 
 static void *run_publisher(void *context)
 {
     struct canary_load *load = context;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     for (uint64_t number = 1; number <= load->most && atomic_load(&load->is_publishing);) {
         int64_t next_ns = clock_mono_ns() + MESSAGE_NS;
         number += publish(load, number, &reply) ? 1 : 0;
         wait_sleep(next_ns - clock_mono_ns());
     }
-    api_reply_end(&reply);
     return NULL;
 }
 
@@ -118,13 +116,12 @@ static void *run_publisher(void *context)
 
 static void note_delivery(struct canary_load *load, uint64_t number)
 {
-    pthread_mutex_lock(&load->mutex);
+    LOCK_SCOPE(&load->mutex);
     load->deliveries[number]++;
     if (number > load->progress.consumed) {
         load->progress.consumed = number;
         note_success(&load->consumed_ns, &load->progress.read_gap_ns);
     }
-    pthread_mutex_unlock(&load->mutex);
 }
 
 /* Consume one pull request, until a status or a timeout. An error means the bulk is broken. */
@@ -170,13 +167,15 @@ static void *run_consumer(void *context)
 
 /* ---- both ---- */
 
+DEFINE_AUTO(canary_load_free, struct canary_load *)
+
 enum fs_status canary_load_start(struct canary_load **out, struct api *api,
                                  const struct permit *permit, const struct canary_site *site,
                                  struct err *err)
 {
-    struct canary_load *load = calloc(1, sizeof(*load));
+    AUTO(canary_load_free_at) struct canary_load *load = calloc(1, sizeof(*load));
     if (load == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     load->api = api;
     load->permit = permit;
@@ -186,30 +185,24 @@ enum fs_status canary_load_start(struct canary_load **out, struct api *api,
     pthread_mutex_init(&load->mutex, NULL);
     atomic_store(&load->is_publishing, true);
     atomic_store(&load->is_consuming, true);
-    enum fs_status status = thread_start(&load->publisher, run_publisher, load, err);
-    load->has_publisher = status == ST_OK;
-    status = status == ST_OK ? thread_start(&load->consumer, run_consumer, load, err) : status;
-    load->has_consumer = status == ST_OK;
-    if (status != ST_OK) {
-        canary_load_free(load);
-        return status;
-    }
-    *out = load;
+    TRY(thread_start(&load->publisher, run_publisher, load, err));
+    load->has_publisher = true;
+    TRY(thread_start(&load->consumer, run_consumer, load, err));
+    load->has_consumer = true;
+    *out = TAKE(load);
     return ST_OK;
 }
 
 void canary_load_progress(struct canary_load *load, struct canary_progress *out)
 {
-    pthread_mutex_lock(&load->mutex);
+    LOCK_SCOPE(&load->mutex);
     *out = load->progress;
-    pthread_mutex_unlock(&load->mutex);
 }
 
 void canary_load_reset_gaps(struct canary_load *load)
 {
-    pthread_mutex_lock(&load->mutex);
+    LOCK_SCOPE(&load->mutex);
     load->progress.write_gap_ns = load->progress.read_gap_ns = 0;
-    pthread_mutex_unlock(&load->mutex);
 }
 
 static void stop_thread(pthread_t thread, bool *has_thread, atomic_bool *is_running)
@@ -235,7 +228,7 @@ void canary_load_free(struct canary_load *load)
 
 static void count(struct canary_load *load, struct canary_counts *out)
 {
-    pthread_mutex_lock(&load->mutex);
+    LOCK_SCOPE(&load->mutex);
     *out = (struct canary_counts){.acked = (int64_t)load->progress.acked, .resent = load->resent};
     for (uint64_t number = 1; number <= load->progress.acked; number++) {
         int64_t copies = load->copies[number], deliveries = load->deliveries[number];
@@ -244,14 +237,13 @@ static void count(struct canary_load *load, struct canary_counts *out)
         out->missed += deliveries == 0 ? 1 : 0;
         out->redelivered += deliveries > 1 ? deliveries - 1 : 0;
     }
-    pthread_mutex_unlock(&load->mutex);
 }
 
 /* Count the stored copies of each message. Call it only after both threads have ended. */
 static enum fs_status read_copies(struct canary_load *load, struct err *err)
 {
-    struct api_reply reply = {0};
-    struct stream_reader *reader = NULL;
+    API_REPLY(reply);
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message;
     struct stream_range range = {
         .region = load->region, .stream = load->progress.stream, .first = 1};
@@ -263,13 +255,11 @@ static enum fs_status read_copies(struct canary_load *load, struct err *err)
     if (status == ST_OK && !info.has_last_seq) {
         status = err_set(err, ST_TIMEOUT, "cannot read %s: %.400s", range.stream, reply.text);
     }
-    api_reply_end(&reply);
-    status = status == ST_OK ? stream_reader_open(&reader, load->api, &range, err) : status;
+    if (status == ST_OK) {
+        status = stream_reader_open(&reader, load->api, &range, err);
+    }
     while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
         load->copies[number_of(message.body, message.length)]++;
-    }
-    if (reader != NULL) {
-        stream_reader_close(reader);
     }
     return status == ST_END ? ST_OK : status;
 }

@@ -13,7 +13,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/lifted_limits.h"
 #include "farshore/core/util/small_json.h"
 
@@ -35,20 +34,17 @@ enum owner {
 
 static enum owner read_owner(struct api *api, const char *stream)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum owner owner = OWNER_UNKNOWN;
     if (query(api, JS_SUBJECT(JS_STREAM_INFO, stream), NULL, &reply)) {
-        struct strbuf restored;
-        strbuf_init(&restored, alloc_heap());
+        TEXT_BUF(restored);
         struct json_span config =
             lifted_restore(json_get(json_span_buf(&reply.body), "config"), 0, &restored);
         owner =
             json_is_text(config, "description", CANARY_DESCRIPTION) ? OWNER_CANARY : OWNER_OTHER;
-        strbuf_destroy(&restored);
     } else if (reply.code == JS_ERR_NO_STREAM) {
         owner = OWNER_NONE;
     }
-    api_reply_end(&reply);
     return owner;
 }
 
@@ -75,54 +71,50 @@ static enum fs_status classify(struct api *api, const char *stream, unsigned *le
 
 enum fs_status canary_find(struct api *api, unsigned *leftovers, struct err *err)
 {
-    struct api_reply reply = {0};
-    enum fs_status status = ST_OK;
+    API_REPLY(reply);
     *leftovers = 0;
-    for (uint64_t offset = 0, total = 1; status == ST_OK && offset < total;) {
+    for (uint64_t offset = 0, total = 1; offset < total;) {
         char name[NAME_BYTES];
         const char *body = JSON_BODY(JSON_UINT("offset", offset));
         if (!query(api, JS_STREAM_NAMES, body, &reply)) {
-            status = err_set(err, ST_TIMEOUT, "cannot list the streams: %.400s", reply.text);
+            return err_set(err, ST_TIMEOUT, "cannot list the streams: %.400s", reply.text);
             break;
         }
         struct json_span page = json_span_buf(&reply.body);
         struct json_list names = json_list(page, "streams");
-        while (status == ST_OK && json_list_string(&names)) {
+        while (json_list_string(&names)) {
             if (json_get_text(names.item, "", name, sizeof(name)) && canary_is_reserved(name)) {
-                status = classify(api, name, leftovers, err);
+                TRY(classify(api, name, leftovers, err));
             }
         }
         uint64_t limit = json_u64(page, "limit");
         total = limit > 0 ? json_u64(page, "total") : 0;
         offset += limit;
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status canary_check_subjects(struct api *api, struct err *err)
 {
-    struct api_reply reply = {0};
-    enum fs_status status = ST_OK;
-    for (size_t i = 0; status == ST_OK && canary_subjects[i] != NULL; i++) {
+    API_REPLY(reply);
+    for (size_t i = 0; canary_subjects[i] != NULL; i++) {
         char name[NAME_BYTES];
         const char *body = JSON_BODY(JSON_TEXT("subject", canary_subjects[i]));
         if (!query(api, JS_STREAM_NAMES, body, &reply)) {
-            status = err_set(err, ST_TIMEOUT, "cannot list the streams: %.400s", reply.text);
+            return err_set(err, ST_TIMEOUT, "cannot list the streams: %.400s", reply.text);
             break;
         }
         struct json_list names = json_list(json_span_buf(&reply.body), "streams");
-        while (status == ST_OK && json_list_string(&names)) {
+        while (json_list_string(&names)) {
             if (json_get_text(names.item, "", name, sizeof(name)) && !canary_is_stream(name)) {
-                status = err_set(err, ST_REFUSED,
-                                 "the subjects of the stream %s overlap %s, which the rehearsal "
-                                 "needs; choose another account with --account",
-                                 name, canary_subjects[i]);
+                return err_set(err, ST_REFUSED,
+                               "the subjects of the stream %s overlap %s, which the rehearsal "
+                               "needs; choose another account with --account",
+                               name, canary_subjects[i]);
             }
         }
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 /* Send the request, then poll info_subject until what it describes has a leader. */
@@ -130,21 +122,19 @@ static enum fs_status create(struct api *api, const struct api_right *right,
                              const struct api_request *request, const char *info_subject,
                              struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct wait wait = wait_begin(WAIT_CANARY_STREAM);
-    enum fs_status status = api_change(api, right, request, &reply, err);
-    if (status == ST_OK && reply.outcome == OUTCOME_REFUSED) {
-        status = err_set(err, ST_REFUSED, "%s: %.400s", request->subject, reply.text);
+    TRY(api_change(api, right, request, &reply, err));
+    if (reply.outcome == OUTCOME_REFUSED) {
+        return err_set(err, ST_REFUSED, "%s: %.400s", request->subject, reply.text);
     }
-    while (status == ST_OK && !(query(api, info_subject, NULL, &reply) &&
-                                json_has(json_span_buf(&reply.body), "cluster.leader"))) {
+    while (!(query(api, info_subject, NULL, &reply) &&
+             json_has(json_span_buf(&reply.body), "cluster.leader"))) {
         if (!wait_pause(&wait)) {
-            status =
-                err_set(err, ST_TIMEOUT, "%s: there is no leader after 30 s", request->subject);
+            return err_set(err, ST_TIMEOUT, "%s: there is no leader after 30 s", request->subject);
         }
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status create_stream(struct api *api, const struct api_right *right,
@@ -175,55 +165,50 @@ enum fs_status canary_create(struct api *api, const struct api_right *right,
                                          .subject =
                                              JS_DURABLE_CREATE CANARY_STREAM "." CANARY_CONSUMER,
                                          .body = body};
-    enum fs_status status = create_stream(api, right, site, false, err);
-    status = status == ST_OK ? create_stream(api, right, site, true, err) : status;
-    return status == ST_OK ? create(api, right, &consumer,
-                                    JS_CONSUMER_INFO CANARY_STREAM "." CANARY_CONSUMER, err)
-                           : status;
+    TRY(create_stream(api, right, site, false, err));
+    TRY(create_stream(api, right, site, true, err));
+    return create(api, right, &consumer, JS_CONSUMER_INFO CANARY_STREAM "." CANARY_CONSUMER, err);
 }
 
 static enum fs_status remove_stream(struct api *api, const struct api_right *right,
                                     const char *stream, bool is_own, struct err *err)
 {
-    struct api_reply reply = {0};
-    enum fs_status status = ST_OK;
+    API_REPLY(reply);
     struct wait wait = wait_begin(WAIT_CANARY_STREAM);
     const struct api_request request = {.subject = JS_SUBJECT(JS_STREAM_DELETE, stream)};
-    while (status == ST_OK) {
+    for (;;) {
         enum owner owner = read_owner(api, stream);
         if (owner == OWNER_NONE || owner == OWNER_OTHER) {
             break;
         }
         if (owner == OWNER_CANARY || is_own) {
-            status = api_change(api, right, &request, &reply, err);
+            TRY(api_change(api, right, &request, &reply, err));
         }
-        if (status == ST_OK && (reply.is_denied || !wait_pause(&wait))) {
-            status = err_set(err, ST_TIMEOUT, "cannot delete %s: %.300s", stream,
-                             reply.text[0] != '\0' ? reply.text : "the stream does not respond");
+        if (reply.is_denied || !wait_pause(&wait)) {
+            return err_set(err, ST_TIMEOUT, "cannot delete %s: %.300s", stream,
+                           reply.text[0] != '\0' ? reply.text : "the stream does not respond");
         }
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status canary_remove(struct api *api, const struct api_right *right, bool is_own,
                              struct err *err)
 {
-    enum fs_status status = remove_stream(api, right, CANARY_MIRROR, is_own, err);
-    return status == ST_OK ? remove_stream(api, right, CANARY_STREAM, is_own, err) : status;
+    TRY(remove_stream(api, right, CANARY_MIRROR, is_own, err));
+    return remove_stream(api, right, CANARY_STREAM, is_own, err);
 }
 
 enum fs_status canary_store_result(struct api *api, const struct api_right *right,
                                    const char *subject, const struct strbuf *body, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.subject = subject, .body = body->text};
-    enum fs_status status = body->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                             : api_change(api, right, &request, &reply, err);
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        status = err_set(err, ST_TIMEOUT, "cannot store the result in FARSHORE_STATE: %.400s",
-                         reply.text);
+    TRY(strbuf_check(body, err));
+    TRY(api_change(api, right, &request, &reply, err));
+    if (reply.outcome != OUTCOME_OK) {
+        return err_set(err, ST_TIMEOUT, "cannot store the result in FARSHORE_STATE: %.400s",
+                       reply.text);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }

@@ -25,9 +25,9 @@ static enum fs_status query(struct api *api, const struct api_request *request,
                             struct api_reply *reply, struct err *err)
 {
     for (struct wait wait = wait_begin(WAIT_REHEARSAL_READ);;) {
-        enum fs_status status = api_read(api, request, reply, err);
-        if (status != ST_OK || reply->outcome == OUTCOME_OK) {
-            return status;
+        TRY(api_read(api, request, reply, err));
+        if (reply->outcome == OUTCOME_OK) {
+            return ST_OK;
         }
         bool is_final = reply->is_denied || (reply->status >= 400 && reply->status < 500);
         if (is_final || !wait_retry(&wait)) {
@@ -89,36 +89,31 @@ static enum fs_status compare_message(const struct comparison *with, uint64_t fr
 static enum fs_status compare_messages(const struct comparison *with)
 {
     uint64_t first = with->info.state.first_seq, last = with->info.state.last_seq;
-    enum fs_status status = ST_OK;
     if (first == 0 || first > last) {
         return ST_OK;
     }
     uint64_t stride = (last - first) / SAMPLES + 1;
-    for (uint64_t i = 0; status == ST_OK && i < SAMPLES && i * stride < last - first; i++) {
-        status = compare_message(with, first + i * stride, last);
+    for (uint64_t i = 0; i < SAMPLES && i * stride < last - first; i++) {
+        TRY(compare_message(with, first + i * stride, last));
     }
-    return status == ST_OK ? compare_message(with, last, last) : status;
+    return compare_message(with, last, last);
 }
 
 static enum fs_status compare_consumer(const struct comparison *with, const struct plan_step *step)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = with->region,
         .subject = JS_SUBJECT(JS_CONSUMER_INFO, step->stream, step->consumer)};
-    enum fs_status status = query(with->api, &request, &reply, with->err);
-    if (status == ST_OK) {
-        status = rehearsal_compare_consumer(with->stream, step, json_span_buf(&reply.body),
-                                            with->info.raw_state, with->err);
-    }
-    api_reply_end(&reply);
-    return status;
+    TRY(query(with->api, &request, &reply, with->err));
+    return rehearsal_compare_consumer(with->stream, step, json_span_buf(&reply.body),
+                                      with->info.raw_state, with->err);
 }
 
 enum fs_status rehearsal_compare(struct api *api, struct rehearsal_stream *stream,
                                  const struct plan *steps, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *config = NULL;
     struct comparison with = {.api = api_in_account(api, stream->real->account_key),
                               .region = steps->to,
@@ -128,23 +123,22 @@ enum fs_status rehearsal_compare(struct api *api, struct rehearsal_stream *strea
                               .err = err};
     const struct api_request request = {.region = with.region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, with.name)};
-    enum fs_status status = query(with.api, &request, &reply, err);
+    TRY(query(with.api, &request, &reply, err));
     with.info = stream_info_of(json_span_buf(&reply.body));
-    for (uint32_t i = 0; status == ST_OK && i < steps->step_count; i++) {
+    for (uint32_t i = 0; i < steps->step_count; i++) {
         const struct plan_step *step = &steps->steps[i];
         if (text_equal(step->stream, with.name)) {
             config = step->kind == DO_PROMOTE || step->kind == DO_CONFIGURE ? step->body : config;
-            status = step->consumer != NULL ? compare_consumer(&with, step) : ST_OK;
+            if (step->consumer != NULL) {
+                TRY(compare_consumer(&with, step));
+            }
         }
     }
-    if (status == ST_OK) {
-        status = config != NULL
-                     ? rehearsal_compare_config(json_span_text(config), with.info.config.raw, err)
-                     : err_set(err, ST_REFUSED, "no step promoted the copy");
+    if (config == NULL) {
+        return err_set(err, ST_REFUSED, "no step promoted the copy");
     }
-    status = status == ST_OK ? compare_messages(&with) : status;
-    api_reply_end(&reply);
-    return status;
+    TRY(rehearsal_compare_config(json_span_text(config), with.info.config.raw, err));
+    return compare_messages(&with);
 }
 
 /* ---- removing ---- */
@@ -153,14 +147,13 @@ enum fs_status rehearsal_compare(struct api *api, struct rehearsal_stream *strea
 static enum fs_status list_streams(struct api *api, const char *region, struct strbuf *out,
                                    struct err *err)
 {
-    struct api_reply reply = {0};
-    enum fs_status status = ST_OK;
-    for (uint64_t offset = 0, total = 1; status == ST_OK && offset < total;) {
+    API_REPLY(reply);
+    for (uint64_t offset = 0, total = 1; offset < total;) {
         char name[STREAM_NAME_BYTES];
         const struct api_request request = {.region = region,
                                             .subject = JS_STREAM_NAMES,
                                             .body = JSON_BODY(JSON_UINT("offset", offset))};
-        status = query(api, &request, &reply, err);
+        TRY(query(api, &request, &reply, err));
         struct json_span page = json_span_buf(&reply.body);
         for (struct json_list names = json_list(page, "streams"); json_list_string(&names);) {
             if (json_get_text(names.item, "", name, sizeof(name)) && rehearsal_is_stream(name)) {
@@ -171,20 +164,18 @@ static enum fs_status list_streams(struct api *api, const char *region, struct s
         total = limit > 0 ? json_u64(page, "total") : 0;
         offset += limit;
     }
-    api_reply_end(&reply);
-    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                              : status;
+    return strbuf_check(out, err);
 }
 
 static enum fs_status remove_in_account(struct api *api, const struct api_right *right,
                                         const char *region, size_t *count, struct err *err)
 {
-    struct api_reply reply = {0};
-    struct strbuf names;
+    API_REPLY(reply);
     struct wait wait = wait_begin(WAIT_CANARY_STREAM);
-    strbuf_init(&names, alloc_heap());
-    enum fs_status status = list_streams(api, region, &names, err);
-    for (bool is_first = true; status == ST_OK && names.length > 0; is_first = false) {
+    TEXT_BUF(names);
+    TRY(list_streams(api, region, &names, err));
+    enum fs_status status = ST_OK;
+    for (bool is_first = true; names.length > 0; is_first = false) {
         if (!is_first && (reply.is_denied || wait_is_over(&wait))) {
             status = err_set(err, ST_TIMEOUT, "cannot delete %s: %.300s", names.text, reply.text);
         }
@@ -200,11 +191,10 @@ static enum fs_status remove_in_account(struct api *api, const struct api_right 
         }
         (void)wait_pause(&wait);
         strbuf_reset(&names);
-        status = status == ST_OK ? list_streams(api, region, &names, err) : status;
+        TRY(status);
+        TRY(list_streams(api, region, &names, err));
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&names);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status rehearsal_remove(struct api *api, const struct api_right *right, const char *region,
@@ -217,7 +207,7 @@ enum fs_status rehearsal_remove(struct api *api, const struct api_right *right, 
     for (size_t i = 0; i < accounts.count; i++, key += strlen(key) + 1) {
         enum fs_status removed = remove_in_account(api_in_account(api, key), right, region, count,
                                                    status == ST_OK ? err : NULL);
-        status = status == ST_OK ? removed : status;
+        status = status_first(status, removed);
     }
     if (status == ST_OK && accounts.unknown[0] != '\0') {
         status = err_set(err, ST_TIMEOUT, "an account was not searched: %.400s", accounts.unknown);

@@ -25,7 +25,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/stream_info.h"
 
@@ -155,12 +154,11 @@ enum mirror_slot {
 /* Query what currently exists under the mirror's name. */
 static enum mirror_slot query_slot(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     struct json_span subjects = stream_info_of(json_span_buf(&reply.body)).config.subjects;
     bool is_restored = subjects.length > sizeof(PLAN_RESTORED) + 2 &&
                        memcmp(subjects.text + 2, PLAN_RESTORED, sizeof(PLAN_RESTORED) - 1) == 0;
-    api_reply_end(&reply);
     if (checked != STEP_CHECK_YES) {
         return checked == STEP_CHECK_NO ? SLOT_EMPTY : SLOT_UNKNOWN;
     }
@@ -171,7 +169,7 @@ static enum mirror_slot query_slot(struct step_ctx *ctx)
 static bool change_mirror(struct step_ctx *ctx, const char *prefix, const char *body, char *text,
                           size_t text_bytes)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
     const struct api_request request = {.region = ctx->step->region,
                                         .subject = JS_SUBJECT(prefix, ctx->step->stream),
@@ -182,7 +180,6 @@ static bool change_mirror(struct step_ctx *ctx, const char *prefix, const char *
     if (!is_made) {
         text_copy(text, text_bytes, status != ST_OK ? err.text : reply.text);
     }
-    api_reply_end(&reply);
     return is_made;
 }
 
@@ -218,7 +215,6 @@ static void recreate_mirror(struct executor *exec, size_t fence, size_t stopped,
                             size_t text_bytes)
 {
     const struct plan_step *deleted = find_deleted(exec->options, fence, stopped);
-    struct strbuf body;
     struct err err = {0};
     char why[ERR_TEXT_BYTES];
     if (deleted == NULL) {
@@ -229,14 +225,13 @@ static void recreate_mirror(struct executor *exec, size_t fence, size_t stopped,
     if (config == NULL || query_slot(&ctx) == SLOT_OTHER) { /* the mirror still exists */
         return;
     }
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     enum fs_status status = plan_read_config(config, strlen(config), &body, &err);
     if (status == ST_OK && queue_has_window(json_span_buf(&body))) {
-        struct strbuf saved = body;
+        AUTO(strbuf_destroy) struct strbuf saved = body;
         strbuf_init(&body, alloc_heap());
         status = queue_consumers_prepare(ctx.api, &ctx.right, deleted->region,
                                          json_span_buf(&saved), &body, &err);
-        strbuf_destroy(&saved);
     }
     text_copy(why, sizeof(why), status == ST_OK ? "no response" : err.text);
     enum mirror_slot slot =
@@ -252,14 +247,13 @@ static void recreate_mirror(struct executor *exec, size_t fence, size_t stopped,
         (void)snprintf(text, text_bytes, "; RECREATE ITS MIRROR %.100s: it was deleted (%.120s)",
                        deleted->stream, why);
     }
-    strbuf_destroy(&body);
 }
 
 /* Send the unfence, retrying without a meta leader or connection: writes fail until then. */
 static enum step_check send_unfence(struct step_ctx *ctx, const struct step_ops *ops, bool *is_sent)
 {
     struct wait wait = wait_begin(WAIT_ROLLBACK);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
     enum fs_status status = ST_OK;
     do {
@@ -272,7 +266,6 @@ static enum step_check send_unfence(struct step_ctx *ctx, const struct step_ops 
     if (!*is_sent) {
         text_copy(ctx->text, sizeof(ctx->text), status != ST_OK ? err.text : reply.text);
     }
-    api_reply_end(&reply);
     return checked;
 }
 
@@ -280,20 +273,17 @@ static enum step_check send_unfence(struct step_ctx *ctx, const struct step_ops 
 static bool was_promoted(struct executor *exec, size_t fence, size_t stopped)
 {
     const struct plan_step *step = &exec->options->steps[stopped];
-    struct strbuf body;
     bool is_made = false;
     if (!step_kind_has(step->kind, STEP_OPENS_WRITES) ||
         !is_same_stream(step, &exec->options->steps[fence])) {
         return false; /* no promotion was requested */
     }
-    strbuf_init(&body, alloc_heap());
-    struct step_ctx ctx = executor_step_ctx(exec, stopped);
+    TEXT_BUF(body);
+    AUTO(step_end) struct step_ctx ctx = executor_step_ctx(exec, stopped);
     if (step_begin(&ctx, NULL) == ST_OK && run_fill(&ctx, &body, NULL) == ST_OK) {
         ctx.body = body.text;
         is_made = run_find(&ctx, step_ops_of(step->kind), NS_PER_S, true) == STEP_CHECK_YES;
     }
-    step_end(&ctx);
-    strbuf_destroy(&body);
     return is_made;
 }
 
@@ -318,14 +308,13 @@ static bool origin_has_leader(struct executor *exec, size_t index, struct plan_s
                              ? NULL
                              : api_route_beside(exec->options->api, own);
     struct wait wait = wait_begin(WAIT_ROLLBACK);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum step_check checked = STEP_CHECK_NO_RESPONSE;
     do {
         fence->region = wait.pauses % 2 == 1 && beside != NULL ? beside : own;
         struct step_ctx ctx = ctx_of_copy(exec, index, fence);
         checked = step_query_stream(&ctx, fence->stream, &reply);
     } while (checked == STEP_CHECK_NO_RESPONSE && wait_pause(&wait));
-    api_reply_end(&reply);
     return checked == STEP_CHECK_YES;
 }
 
@@ -335,14 +324,13 @@ static bool is_still_mirror(struct executor *exec, size_t fence, size_t stopped)
 {
     const struct run_options *options = exec->options;
     const struct plan_step *drain = find_drain(options, fence, options->step_count);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     if (drain == NULL || drain->expect_region == NULL) {
         return true;
     }
     struct step_ctx ctx = executor_step_ctx(exec, (size_t)(drain - options->steps));
     enum step_check checked = step_query_expected(&ctx, &reply);
     bool is_mirror = stream_info_of(json_span_buf(&reply.body)).config.is_mirror;
-    api_reply_end(&reply);
     if (checked != STEP_CHECK_NO_RESPONSE) {
         return checked == STEP_CHECK_NO || is_mirror;
     }

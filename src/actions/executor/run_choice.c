@@ -72,24 +72,21 @@ static bool is_first_match(const struct journal_state *logged, size_t index, con
 
 enum fs_status run_check_skip(const struct journal_state *logged, const char *ref, struct err *err)
 {
-    struct strbuf candidates;
     size_t count = 0;
-    strbuf_init(&candidates, alloc_heap());
+    TEXT_BUF(candidates);
     for (size_t i = 0; i < logged->step_count; i++) {
         const char *account = logged->steps[i].plan.account;
         if (account != NULL && is_first_match(logged, i, ref)) {
             strbuf_printf(&candidates, "%s%s/%s", count++ > 0 ? ", " : "", account, ref);
         }
     }
-    enum fs_status status = ST_OK;
     if (count == 0) {
-        status = err_set(err, ST_NOT_FOUND, "%s: that run has no step for this stream", ref);
+        return err_set(err, ST_NOT_FOUND, "%s: that run has no step for this stream", ref);
     } else if (count > 1) {
-        status = err_set(err, ST_INVALID, "%s is a stream in several accounts; name one of: %s",
-                         ref, candidates.text);
+        return err_set(err, ST_INVALID, "%s is a stream in several accounts; name one of: %s", ref,
+                       candidates.text);
     }
-    strbuf_destroy(&candidates);
-    return status;
+    return ST_OK;
 }
 
 /* The length of the longest stream of the run that the text begins with, up to a comma or its end. */

@@ -86,7 +86,7 @@ static bool has_lock(struct run_copy *copy, struct err *err)
 static bool publish(struct run_copy *copy, const char *subject, const char *body,
                     const struct nats_header *header, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *region = api_route_to(copy->options.api, copy->options.region);
     if (own_regions_are_many(copy->options.api) &&
         !own_region_is_connected(copy->options.api, region)) {
@@ -107,7 +107,6 @@ static bool publish(struct run_copy *copy, const char *subject, const char *body
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         status = err_set(err, ST_TIMEOUT, "%s", reply.text);
     }
-    api_reply_end(&reply);
     return status == ST_OK;
 }
 
@@ -139,11 +138,10 @@ static void advance(struct run_copy *copy)
 
 static void set_error(struct run_copy *copy, const char *text)
 {
-    pthread_mutex_lock(&copy->mutex);
+    LOCK_SCOPE(&copy->mutex);
     text_copy(copy->error, sizeof(copy->error), text);
     copy->copied = copy->at;
     pthread_cond_broadcast(&copy->changed);
-    pthread_mutex_unlock(&copy->mutex);
 }
 
 /* False if there is nothing to copy now, or the publish failed. */
@@ -205,7 +203,7 @@ static bool follows_line(struct run_copy *copy, struct json_span line)
 /* Skip what was copied before the interruption. If that is unknown, everything is sent again. */
 static void skip_copied(struct run_copy *copy)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span last = {0};
     uint64_t copied = 0;
     const char *region = api_route_to(copy->options.api, copy->options.region);
@@ -231,7 +229,6 @@ static void skip_copied(struct run_copy *copy)
         copy->line = 1;
         copy->cut = 0;
     }
-    api_reply_end(&reply);
 }
 
 /* ---- the thread ---- */
@@ -259,7 +256,7 @@ static bool may_end(const struct run_copy *copy, bool is_idle)
 static bool wait_for_work(struct run_copy *copy, bool is_idle)
 {
     const struct timespec until = clock_after_ns(POLL_NS);
-    pthread_mutex_lock(&copy->mutex);
+    LOCK_SCOPE(&copy->mutex);
     for (int done = 0; is_idle && done != ETIMEDOUT;) {
         if (copy->state != NULL || copy->end_ns != 0 || is_journal_awaited(copy)) {
             break;
@@ -269,7 +266,6 @@ static bool wait_for_work(struct run_copy *copy, bool is_idle)
     bool is_ending = copy->end_ns != 0;
     bool is_over = is_ending && may_end(copy, is_idle);
     copy->was_ending = is_ending;
-    pthread_mutex_unlock(&copy->mutex);
     return !is_over;
 }
 
@@ -333,11 +329,12 @@ static void destroy(struct run_copy *copy)
     free(copy->unsent);
     free(copy);
 }
+DEFINE_AUTO(destroy, struct run_copy *)
 
 static enum fs_status begin_one(struct run_copy **out, const struct run_copy_options *options,
                                 struct err *err)
 {
-    struct run_copy *copy = calloc(1, sizeof(*copy));
+    AUTO(destroy_at) struct run_copy *copy = calloc(1, sizeof(*copy));
     if (copy == NULL) {
         return err_set(err, ST_NO_MEMORY, "out of memory for the journal's copy");
     }
@@ -349,15 +346,12 @@ static enum fs_status begin_one(struct run_copy **out, const struct run_copy_opt
     copy->locked_ns = clock_boot_ns();
     (void)snprintf(copy->subject, sizeof(copy->subject), JOURNAL_SUBJECT_PREFIX "%s", options->run);
     copy->fd = open(options->path, O_RDONLY | O_CLOEXEC);
-    enum fs_status status = copy->fd < 0
-                                ? err_set_errno(err, ST_IO, errno, "journal %s", options->path)
-                                : thread_start(&copy->thread, work, copy, err);
-    if (status != ST_OK) {
-        destroy(copy);
-        return status;
+    if (copy->fd < 0) {
+        return err_set_errno(err, ST_IO, errno, "journal %s", options->path);
     }
+    TRY(thread_start(&copy->thread, work, copy, err));
     copy->next = *out;
-    *out = copy;
+    *out = TAKE(copy);
     return ST_OK;
 }
 
@@ -397,7 +391,7 @@ static enum fs_status await_one(struct run_copy *copy, bool is_required, struct 
         return ST_OK;
     }
     const struct timespec until = clock_after_ns(is_required ? REQUIRED_NS : 2 * ANSWER_NS);
-    pthread_mutex_lock(&copy->mutex);
+    LOCK_SCOPE(&copy->mutex);
     copy->wanted = file.st_size > copy->wanted ? file.st_size : copy->wanted;
     pthread_cond_broadcast(&copy->changed);
     /* No other machine can resume a run whose first line is not on the servers. */
@@ -406,23 +400,18 @@ static enum fs_status await_one(struct run_copy *copy, bool is_required, struct 
            (copy->error[0] == '\0' || (is_required && copy->copied > 0))) {
         is_late = pthread_cond_timedwait(&copy->changed, &copy->mutex, &until) == ETIMEDOUT;
     }
-    enum fs_status status =
-        is_required && is_late && copy->copied < file.st_size
-            ? err_set(err, ST_TIMEOUT,
-                      "the step was not started, because another machine could not know that it "
-                      "has run: cannot copy the journal to FARSHORE_JOURNAL: %.200s",
-                      copy->error[0] != '\0' ? copy->error : "timed out")
-            : ST_OK;
-    pthread_mutex_unlock(&copy->mutex);
-    return status;
+    return is_required && is_late && copy->copied < file.st_size
+               ? err_set(err, ST_TIMEOUT,
+                         "the step was not started, because another machine could not know that it "
+                         "has run: cannot copy the journal to FARSHORE_JOURNAL: %.200s",
+                         copy->error[0] != '\0' ? copy->error : "timed out")
+               : ST_OK;
 }
 
 static off_t copied_bytes(struct run_copy *copy)
 {
-    pthread_mutex_lock(&copy->mutex);
-    off_t bytes = copy->copied;
-    pthread_mutex_unlock(&copy->mutex);
-    return bytes;
+    LOCK_SCOPE(&copy->mutex);
+    return copy->copied;
 }
 
 /* Each region that responds gets its short wait. The long one is only for the most complete copy. */

@@ -35,34 +35,27 @@ static bool name_subject(const struct run_source *source, char out[SUBJECT_BYTES
 static bool has_last_piece(struct run_source *source)
 {
     char subject[SUBJECT_BYTES];
-    struct strbuf own, last;
-    strbuf_init(&own, alloc_heap());
-    strbuf_init(&last, alloc_heap());
-    bool is_so =
-        name_subject(source, subject) &&
-        (own_regions_are_many(source->api) || access(source->path, F_OK) == 0) &&
-        journal_stream_newest(source->api, &source->region, subject, &last, NULL) == ST_OK &&
-        file_read(source->path, FILE_ANY, BYTES_MOST, &own, NULL) == ST_OK && last.length > 0 &&
-        memmem(own.text, own.length, last.text, last.length) != NULL;
-    strbuf_destroy(&own);
-    strbuf_destroy(&last);
-    return is_so;
+    TEXT_BUF(own);
+    TEXT_BUF(last);
+    return name_subject(source, subject) &&
+           (own_regions_are_many(source->api) || access(source->path, F_OK) == 0) &&
+           journal_stream_newest(source->api, &source->region, subject, &last, NULL) == ST_OK &&
+           file_read(source->path, FILE_ANY, BYTES_MOST, &own, NULL) == ST_OK && last.length > 0 &&
+           memmem(own.text, own.length, last.text, last.length) != NULL;
 }
 
 static enum fs_status read_copy(const struct run_source *source, struct journal_pieces *pieces,
                                 struct err *err)
 {
     char subject[SUBJECT_BYTES];
-    struct strbuf piece;
     enum fs_status status = name_subject(source, subject) ? ST_OK : ST_END;
-    strbuf_init(&piece, alloc_heap());
+    TEXT_BUF(piece);
     for (uint64_t seq = 1; status == ST_OK && pieces->text.length < BYTES_MOST; seq++) {
         strbuf_reset(&piece);
         status = journal_stream_next(source->api, source->region, subject, &seq, &piece, err);
         journal_pieces_add(pieces, piece.text, piece.length);
     }
     bool has_failed = piece.has_failed || pieces->text.has_failed || status == ST_OK;
-    strbuf_destroy(&piece);
     if (has_failed) {
         return err_set(err, ST_NO_MEMORY, "out of memory for the journal's copy");
     }
@@ -74,12 +67,9 @@ static enum fs_status read_copy(const struct run_source *source, struct journal_
 
 static bool begins_with(const char *path, const struct strbuf *copy)
 {
-    struct strbuf own;
-    strbuf_init(&own, alloc_heap());
-    bool is_so = file_read(path, FILE_ANY, BYTES_MOST, &own, NULL) == ST_OK &&
-                 own.length >= copy->length && memcmp(own.text, copy->text, copy->length) == 0;
-    strbuf_destroy(&own);
-    return is_so;
+    TEXT_BUF(own);
+    return file_read(path, FILE_ANY, BYTES_MOST, &own, NULL) == ST_OK &&
+           own.length >= copy->length && memcmp(own.text, copy->text, copy->length) == 0;
 }
 
 void run_fetched_marker(const char *path, char out[FILE_PATH_BYTES])
@@ -129,11 +119,9 @@ enum fs_status run_fetch_journal(const struct run_source *source, struct err *er
 
 bool run_is_outdated(const struct run_source *source)
 {
-    struct journal_pieces pieces;
+    AUTO(journal_pieces_end) struct journal_pieces pieces = {0};
     journal_pieces_begin(&pieces);
     struct run_source newest = *source;
-    bool is_so = !has_last_piece(&newest) && read_copy(&newest, &pieces, NULL) == ST_OK &&
-                 !begins_with(source->path, &pieces.text);
-    journal_pieces_end(&pieces);
-    return is_so;
+    return !has_last_piece(&newest) && read_copy(&newest, &pieces, NULL) == ST_OK &&
+           !begins_with(source->path, &pieces.text);
 }

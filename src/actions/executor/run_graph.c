@@ -247,8 +247,8 @@ bool run_graph_make(struct run_graph *out, const struct plan_step *steps, size_t
                               .lane_first = calloc(count + 1, sizeof(*out->lane_first)),
                               .batches = calloc(count + 1, sizeof(*out->batches)),
                               .kube = calloc(count + 1, sizeof(*out->kube))};
-    struct mention *mentions = calloc(2 * count + 1, sizeof(*mentions));
-    size_t *scratch = calloc(count + 1, sizeof(*scratch));
+    AUTO_FREE struct mention *mentions = calloc(2 * count + 1, sizeof(*mentions));
+    AUTO_FREE size_t *scratch = calloc(count + 1, sizeof(*scratch));
     bool has_memory = out->nodes != NULL && out->lane_first != NULL && out->batches != NULL &&
                       out->kube != NULL && mentions != NULL && scratch != NULL;
     if (has_memory) {
@@ -260,8 +260,6 @@ bool run_graph_make(struct run_graph *out, const struct plan_step *steps, size_t
     for (size_t i = 0; has_memory && i < out->batch_count; i++) {
         has_memory = list_sources(out, steps, i);
     }
-    free(mentions);
-    free(scratch);
     return has_memory;
 }
 

@@ -197,10 +197,9 @@ static bool work_once(struct executor *exec)
 static void *work(void *context)
 {
     struct executor *exec = context;
-    pthread_mutex_lock(&exec->mutex);
+    LOCK_SCOPE(&exec->mutex);
     while (work_once(exec)) {
     }
-    pthread_mutex_unlock(&exec->mutex);
     return NULL;
 }
 
@@ -246,7 +245,7 @@ static void start_workers(struct executor *exec, size_t wanted)
 void run_kube_release(struct executor *exec, size_t position)
 {
     struct run_kube *kube = &exec->kube;
-    pthread_mutex_lock(&exec->mutex);
+    LOCK_SCOPE(&exec->mutex);
     size_t before = kube->released;
     size_t open = 0;
     while (kube->released < exec->graph.kube_count &&
@@ -265,7 +264,6 @@ void run_kube_release(struct executor *exec, size_t position)
             await_change(exec);
         }
     }
-    pthread_mutex_unlock(&exec->mutex);
 }
 
 static bool has_required_open(const struct executor *exec)
@@ -280,10 +278,8 @@ static bool has_required_open(const struct executor *exec)
 
 bool run_kube_is_busy(struct executor *exec)
 {
-    pthread_mutex_lock(&exec->mutex);
-    bool is_busy = has_required_open(exec);
-    pthread_mutex_unlock(&exec->mutex);
-    return is_busy;
+    LOCK_SCOPE(&exec->mutex);
+    return has_required_open(exec);
 }
 
 /* Under the mutex. */
@@ -321,13 +317,12 @@ static void repeat_refreshes(struct executor *exec)
 
 void run_kube_prepare_dns(struct executor *exec, size_t position)
 {
-    pthread_mutex_lock(&exec->mutex);
+    LOCK_SCOPE(&exec->mutex);
     await_required(exec);
     if (!exec->options->kubernetes.is_left_out && will_change_dns(exec, position)) {
         repeat_refreshes(exec);
         await_required(exec);
     }
-    pthread_mutex_unlock(&exec->mutex);
 }
 
 void run_kube_join(struct executor *exec)

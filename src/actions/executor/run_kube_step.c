@@ -99,7 +99,7 @@ static struct run_turn send_request(struct executor *exec, struct run_task *task
 {
     struct run_kube_attempt *attempt = task->attempt;
     struct step_ctx *ctx = &attempt->ctx;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
     struct run_turn turn = continue_after(0);
     enum fs_status status = step_ops_of(ctx->step->kind)->execute(ctx, &reply, &err);
@@ -116,7 +116,6 @@ static struct run_turn send_request(struct executor *exec, struct run_task *task
     if (has_sent) {
         exec->has_sent = ctx->was_sent = turn.has_sent = true;
     }
-    api_reply_end(&reply);
     return turn;
 }
 

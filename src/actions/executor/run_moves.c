@@ -12,6 +12,7 @@
 #include "farshore/actions/lock.h"
 #include "farshore/actions/move_store.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/util/json_out.h"
 
@@ -157,28 +158,24 @@ static enum fs_status update(const struct executor *exec, bool is_end, struct er
 {
     const struct run_options *options = exec->options;
     struct entries entries;
-    struct strbuf stored, merged;
-    strbuf_init(&stored, alloc_heap());
-    strbuf_init(&merged, alloc_heap());
+    TEXT_BUF(stored);
+    TEXT_BUF(merged);
     enum fs_status status = list_entries(exec, &entries)
                                 ? move_store_read(options->api, options->moves.region, &stored, err)
-                                : err_set(err, ST_NO_MEMORY, "out of memory");
+                                : err_no_memory(err);
     if (status == ST_CORRUPT) { /* corrupt records are unusable, so overwrite them */
         strbuf_reset(&stored);
         status = ST_OK;
     }
     if (status == ST_OK) {
         merge(exec, &entries, json_span_buf(&stored), is_end, &merged);
-        status = merged.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                   : lock_check(options->lock, err);
+        status = merged.has_failed ? err_no_memory(err) : lock_check(options->lock, err);
     }
     if (status == ST_OK && (!text_equal(stored.text, merged.text) || exec->has_records)) {
         status = move_store_write(options->api, options->permit, options->moves.region,
                                   json_span_buf(&merged), err);
     }
     free(entries.rows);
-    strbuf_destroy(&stored);
-    strbuf_destroy(&merged);
     return status;
 }
 
@@ -187,12 +184,11 @@ enum fs_status run_store_moves(void *executor, struct err *err)
     struct executor *exec = executor;
     struct err why = {0};
     enum fs_status status = ST_OK;
-    pthread_mutex_lock(&exec->moves_mutex);
+    LOCK_SCOPE(&exec->moves_mutex);
     if (exec->options->moves.count > 0 && !exec->has_records) {
         status = update(exec, false, &why);
         exec->has_records = status == ST_OK;
     }
-    pthread_mutex_unlock(&exec->moves_mutex);
     return status == ST_OK
                ? ST_OK
                : err_set(err, status == ST_TIMEOUT ? ST_TIMEOUT : ST_REFUSED,

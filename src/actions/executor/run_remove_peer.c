@@ -33,11 +33,9 @@ static bool precedes_flags(const struct plan_step *step)
 
 static bool may_flag(struct executor *exec)
 {
-    pthread_mutex_lock(&exec->mutex);
-    bool is_it =
-        exec->peer_removal.updates_left == 0 && exec->halted == RUN_NONE && exec->failed_lanes == 0;
-    pthread_mutex_unlock(&exec->mutex);
-    return is_it;
+    LOCK_SCOPE(&exec->mutex);
+    return exec->peer_removal.updates_left == 0 && exec->halted == RUN_NONE &&
+           exec->failed_lanes == 0;
 }
 
 /* On any failure, the step flags them itself. */
@@ -69,10 +67,8 @@ static bool is_due(struct executor *exec)
 
 static bool awaits_deletes(struct executor *exec)
 {
-    pthread_mutex_lock(&exec->mutex);
-    bool is_it = exec->peer_removal.deletes_left > 0;
-    pthread_mutex_unlock(&exec->mutex);
-    return is_it;
+    LOCK_SCOPE(&exec->mutex);
+    return exec->peer_removal.deletes_left > 0;
 }
 
 static void *watch(void *context)

@@ -14,6 +14,7 @@
 #include "actions/client/api_impl.h"
 #include "executor.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/replaced.h"
@@ -92,59 +93,51 @@ static enum fs_status store(const struct run_options *options, struct json_span 
                                     .lock = options->lock,
                                     .journal = options->journal,
                                     .step = RECORD_STEP};
-    struct api_reply reply = {0};
-    struct strbuf value, body;
-    strbuf_init(&value, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(value);
+    TEXT_BUF(body);
     strbuf_put_json(&value, entries->text);
     const struct edit edits[] = {{"_nats.ver", NULL},
                                  {"_nats.level", NULL},
                                  {REPLACED_KEY, entries->length > 0 ? value.text : NULL}};
     enum fs_status status = value.has_failed || entries->has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                ? err_no_memory(err)
                                 : edit_metadata(config.text, config.length, edits, 3, &body, err);
     const struct api_request request = {.region = api_route_to(options->api, options->moves.region),
                                         .subject = JS_STREAM_UPDATE REPLACED_STREAM,
                                         .body = body.text};
-    status = status == ST_OK ? api_change(options->api, &right, &request, &reply, err) : status;
-    status = status == ST_OK ? check_reply(&reply, err) : status;
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    strbuf_destroy(&value);
-    return status;
+    TRY(status);
+    TRY(api_change(options->api, &right, &request, &reply, err));
+    return check_reply(&reply, err);
 }
 
 /* ST_TIMEOUT: trying again may help. ST_UNSUPPORTED: the servers refuse it. */
 static enum fs_status update(const struct executor *exec, bool is_moved, struct err *err)
 {
     const struct run_options *options = exec->options;
-    struct api_reply info = {0};
-    struct strbuf own, merged;
-    strbuf_init(&own, alloc_heap());
-    strbuf_init(&merged, alloc_heap());
+    API_REPLY(info);
+    TEXT_BUF(own);
+    TEXT_BUF(merged);
     list_own(exec, is_moved, &own);
-    enum fs_status status = own.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
-    if (status == ST_OK && own.length > 0) {
+    TRY(strbuf_check(&own, err));
+    if (own.length > 0) {
         const struct api_request request = {.region =
                                                 api_route_to(options->api, options->moves.region),
                                             .subject = JS_STREAM_INFO REPLACED_STREAM,
                                             .wait_ns = ANSWER_NS};
-        status = api_read(options->api, &request, &info, err);
-        status = status == ST_OK ? check_reply(&info, err) : status;
+        TRY(api_read(options->api, &request, &info, err));
+        TRY(check_reply(&info, err));
     }
-    if (status == ST_OK && own.length > 0) {
+    if (own.length > 0) {
         struct json_span config = json_get(json_span_buf(&info.body), "config");
         struct json_span stored = replaced_read(config);
         merge(stored, &own, is_moved, &merged);
         if (merged.length != stored.length ||
             (stored.length > 0 && memcmp(merged.text, stored.text, stored.length) != 0)) {
-            status = store(options, config, &merged, err);
+            TRY(store(options, config, &merged, err));
         }
     }
-    api_reply_end(&info);
-    strbuf_destroy(&merged);
-    strbuf_destroy(&own);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status run_record_replaced(void *executor, struct err *err)
@@ -152,7 +145,7 @@ enum fs_status run_record_replaced(void *executor, struct err *err)
     struct executor *exec = executor;
     struct err why = {0};
     enum fs_status status = ST_OK;
-    pthread_mutex_lock(&exec->moves_mutex);
+    LOCK_SCOPE(&exec->moves_mutex);
     if (exec->options->moves.run != NULL && !exec->is_replaced_settled) {
         status = update(exec, false, &why);
         if (status == ST_UNSUPPORTED) {
@@ -161,7 +154,6 @@ enum fs_status run_record_replaced(void *executor, struct err *err)
         }
         exec->is_replaced_settled = status == ST_OK;
     }
-    pthread_mutex_unlock(&exec->moves_mutex);
     return status == ST_OK
                ? ST_OK
                : err_set(err, status == ST_TIMEOUT ? ST_TIMEOUT : ST_REFUSED,

@@ -68,16 +68,14 @@ static struct summary summarize(const struct executor *exec)
 static void put_skipped(const struct executor *exec, struct strbuf *out)
 {
     const struct run_options *options = exec->options;
-    struct strbuf text;
     char names[ERR_TEXT_BYTES / 3]; /* long names must leave room for the rest */
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_printf(&text, "done except for %zu step%s of ", exec->skipped,
                   exec->skipped == 1 ? "" : "s");
     for (size_t i = 0; i < options->skip_count; i++) {
         strbuf_printf(&text, "%s%s", i > 0 ? ", " : "", options->skips[i]);
     }
     text_copy(names, sizeof(names), text.text);
-    strbuf_destroy(&text);
     strbuf_printf(out, "%s, skipped on request", names);
 }
 
@@ -347,13 +345,11 @@ static void list_unfinished(const struct executor *exec)
             continue;
         }
         const struct plan_step *step = &exec->options->steps[lane->stopped];
-        struct strbuf text;
-        strbuf_init(&text, alloc_heap());
+        TEXT_BUF(text);
         strbuf_printf(&text, "%s%s%s", lane->reason != NULL ? "" : "stopped before ",
                       lane->reason != NULL ? lane->reason : step->id,
                       lane->note != NULL ? lane->note : "");
         hooks->unfinished(hooks->context, step, text.text);
-        strbuf_destroy(&text);
     }
 }
 
@@ -365,9 +361,8 @@ bool run_report_unfinished(const struct executor *exec)
         exec->postponed.count == 0 && exec->skipped == 0) {
         return false;
     }
-    struct strbuf cause, rest;
-    strbuf_init(&cause, alloc_heap());
-    strbuf_init(&rest, alloc_heap());
+    TEXT_BUF(cause);
+    TEXT_BUF(rest);
     put_cause(exec, &summary, &cause);
     put_others(exec, &summary, &rest);
     size_t room =
@@ -375,8 +370,6 @@ bool run_report_unfinished(const struct executor *exec)
     text_copy(text, room, cause.text);
     size_t length = strlen(text);
     text_copy(text + length, ERR_TEXT_BYTES - length, rest.text);
-    strbuf_destroy(&cause);
-    strbuf_destroy(&rest);
     list_unfinished(exec);
     return true;
 }
@@ -432,8 +425,7 @@ static void put_stalled(const struct executor *exec, struct strbuf *out)
 
 void run_report_done(const struct executor *exec)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     run_put_outcome(exec, &text);
     put_refused(exec, &text);
     put_conflicts(exec, &text);
@@ -442,5 +434,4 @@ void run_report_done(const struct executor *exec)
     put_stalled(exec, &text);
     run_kube_put_notes(exec, NULL, &text);
     text_copy(exec->report->text, sizeof(exec->report->text), text.text);
-    strbuf_destroy(&text);
 }

@@ -22,11 +22,10 @@ static bool reread_step(struct executor *exec, size_t index)
     struct step_ctx ctx = executor_step_ctx(exec, index);
     struct journal_answer outcome = {.outcome = OUTCOME_UNKNOWN, .text = ctx.text};
     struct err err = {0};
-    struct strbuf body;
     int64_t begin_ns = clock_mono_ns();
     ctx.was_sent = true;
     run_notify_step(exec, index, NULL);
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     if (step_begin(&ctx, &err) != ST_OK || run_fill(&ctx, &body, &err) != ST_OK) {
         text_copy(ctx.text, sizeof(ctx.text), err.text);
     } else {
@@ -36,7 +35,6 @@ static bool reread_step(struct executor *exec, size_t index)
         bool is_so = run_find(&ctx, step_ops_of(ctx.step->kind), for_ns, false) == STEP_CHECK_YES;
         outcome.outcome = is_so ? OUTCOME_OK : OUTCOME_UNKNOWN;
     }
-    strbuf_destroy(&body);
     step_end(&ctx);
     outcome.took_ns = clock_mono_ns() - begin_ns;
     outcome.counts = ctx.counts[0] != '\0' ? ctx.counts : NULL;
@@ -47,12 +45,11 @@ static bool reread_step(struct executor *exec, size_t index)
 
 void run_reread(const struct run_options *options, struct run_report *report)
 {
-    struct executor exec;
+    AUTO(executor_end) struct executor exec = {0};
     size_t unsure = 0, settled = 0;
     FS_ASSERT(options->logged != NULL);
     *report = (struct run_report){.result = RESULT_STOPPED};
     if (!executor_begin(&exec, options, report)) {
-        executor_end(&exec);
         return;
     }
     for (size_t i = 0; i < options->step_count && !run_is_stopping(&exec); i++) {
@@ -67,5 +64,4 @@ void run_reread(const struct run_options *options, struct run_report *report)
         : unsure == 0          ? "no step is UNSURE: there is nothing to recheck"
                       : "rechecked without changing anything: %zu of %zu UNSURE steps are done",
         settled, unsure);
-    executor_end(&exec);
 }

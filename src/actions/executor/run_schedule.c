@@ -135,11 +135,9 @@ static bool lacks_kubernetes(struct executor *exec, size_t index)
 /* True if the step is left out without stopping its lane. */
 static bool is_passed_over(struct executor *exec, size_t index)
 {
-    pthread_mutex_lock(&exec->mutex);
-    bool is_it = lacks_streams(exec, index) || lacks_kubernetes(exec, index) ||
-                 run_is_postponed(exec, index) || run_peer_removal_is_unsafe(exec, index);
-    pthread_mutex_unlock(&exec->mutex);
-    return is_it;
+    LOCK_SCOPE(&exec->mutex);
+    return lacks_streams(exec, index) || lacks_kubernetes(exec, index) ||
+           run_is_postponed(exec, index) || run_peer_removal_is_unsafe(exec, index);
 }
 
 static void skip(struct executor *exec, size_t index)
@@ -471,10 +469,8 @@ static bool has_quick_reclaim(const struct executor *exec, size_t index)
 
 static bool has_halted(struct executor *exec)
 {
-    pthread_mutex_lock(&exec->mutex);
-    bool is_it = exec->halted != RUN_NONE;
-    pthread_mutex_unlock(&exec->mutex);
-    return is_it;
+    LOCK_SCOPE(&exec->mutex);
+    return exec->halted != RUN_NONE;
 }
 
 /* Run one batch on this thread, as a stage of its own. */
@@ -585,7 +581,7 @@ void run_stages(struct executor *exec)
     const struct run_graph *graph = &exec->graph;
     struct stage stage = {.exec = exec,
                           .states = calloc(graph->batch_count + 1, sizeof(*stage.states))};
-    struct move_space space;
+    AUTO(move_space_end) struct move_space space = {0};
     move_space_init(&space, clock_mono_ns());
     exec->space = &space;
     if (stage.states == NULL) {
@@ -601,5 +597,4 @@ void run_stages(struct executor *exec)
     }
     run_kube_join(exec);
     exec->space = NULL;
-    move_space_end(&space);
 }

@@ -153,13 +153,11 @@ static bool is_on_target(const struct lane *lane, const struct plan_step *step)
 static bool is_recorded(struct api *api, const struct plan_step *target)
 {
     struct step_ctx step = {.api = api_in_account(api, plan_step_key(target)), .step = target};
-    struct api_reply info = {0};
+    API_REPLY(info);
     struct promoted record;
-    bool is_so = step_query_stream(&step, target->stream, &info) == STEP_CHECK_YES &&
-                 pair_store_find_promotion(step.api, target->region, json_span_buf(&info.body),
-                                           &record, NULL) == ST_OK;
-    api_reply_end(&info);
-    return is_so;
+    return step_query_stream(&step, target->stream, &info) == STEP_CHECK_YES &&
+           pair_store_find_promotion(step.api, target->region, json_span_buf(&info.body), &record,
+                                     NULL) == ST_OK;
 }
 
 /* The kind of the last step on the target that its pair has passed; PLAN_KINDS if none. */
@@ -251,12 +249,10 @@ static bool describe_lane(const struct settle_ctx *ctx, struct lane *lane, struc
 static void settle_pairs(struct settle_ctx *ctx, struct api *api)
 {
     size_t count = 0;
-    struct lane *lanes = calloc(ctx->graph.lane_count, sizeof(*lanes));
-    struct move_pair *pairs = calloc(ctx->graph.lane_count, sizeof(*pairs));
+    AUTO_FREE struct lane *lanes = calloc(ctx->graph.lane_count, sizeof(*lanes));
+    AUTO_FREE struct move_pair *pairs = calloc(ctx->graph.lane_count, sizeof(*pairs));
     if (lanes == NULL || pairs == NULL) {
-        ctx->status = err_set(ctx->err, ST_NO_MEMORY, "out of memory");
-        free(pairs);
-        free(lanes);
+        ctx->status = err_no_memory(ctx->err);
         return;
     }
     for (size_t i = RUN_LANE + 1; ctx->status == ST_OK && i < ctx->graph.lane_count; i++) {
@@ -274,8 +270,6 @@ static void settle_pairs(struct settle_ctx *ctx, struct api *api)
         }
     }
     move_pairs_end(pairs, count);
-    free(pairs);
-    free(lanes);
 }
 
 /* Is the stream still there, so that this machine can take its own snapshot? */
@@ -319,7 +313,7 @@ enum fs_status run_settle(struct api *api, struct journal *journal, const struct
     if (run_graph_make(&ctx.graph, steps, ctx.logged->step_count)) {
         settle_pairs(&ctx, api);
     } else {
-        ctx.status = err_set(err, ST_NO_MEMORY, "out of memory");
+        ctx.status = err_no_memory(err);
     }
     if (ctx.status == ST_OK && ctx.is_fetched) {
         settle_fetched(&ctx);

@@ -17,9 +17,9 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/run_totals.h"
 #include "farshore/core/formats/step_subjects.h"
 #include "farshore/core/health/view_subjects.h"
@@ -158,14 +158,15 @@ static int64_t timeout_of(const struct step_ctx *ctx, const struct step_ops *ops
 static void execute_step(struct step_ctx *ctx, const struct step_ops *ops,
                          struct journal_answer *outcome)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
     /* Some steps destroy the last copy of a config or of consumers. With the move's record on the
      * servers first, a new plan on any machine can finish the move, even without this journal. */
     enum fs_status status =
         step_kind_has(ctx->step->kind, STEP_NEEDS_RECORD) ? step_await_record(ctx, &err) : ST_OK;
-    status = status == ST_OK ? (ops->execute != NULL ? ops->execute : step_send)(ctx, &reply, &err)
-                             : status;
+    if (status == ST_OK) {
+        status = (ops->execute != NULL ? ops->execute : step_send)(ctx, &reply, &err);
+    }
     outcome->code = reply.code;
     outcome->outcome = reply.outcome;
     if (status != ST_OK) {
@@ -191,7 +192,6 @@ static void execute_step(struct step_ctx *ctx, const struct step_ops *ops,
     ctx->was_sent =
         ctx->was_sent || (status == ST_OK && !reply.is_unsent && !ctx->step->is_read &&
                           (reply.code != JS_ERR_NO_META_LEADER || outcome->outcome == OUTCOME_OK));
-    api_reply_end(&reply);
 }
 
 /* Check the step's goal, and execute the step if the goal is not reached. */
@@ -282,14 +282,11 @@ struct step_ctx executor_step_ctx(struct executor *exec, size_t index)
 static bool send_announcement(struct executor *exec, size_t index)
 {
     struct step_ctx ctx = executor_step_ctx(exec, index);
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(body);
     bool is_sent = run_fill(&ctx, &body, NULL) == ST_OK;
     ctx.body = body.text;
     is_sent = is_sent && step_send(&ctx, &reply, NULL) == ST_OK && reply.outcome != OUTCOME_REFUSED;
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
     return is_sent;
 }
 
@@ -320,21 +317,18 @@ static bool announce(struct executor *exec, enum plan_kind kind)
 
 void run_withdraw(struct executor *exec)
 {
-    pthread_mutex_lock(&exec->announce_mutex);
+    LOCK_SCOPE(&exec->announce_mutex);
     if (exec->is_announced) {
         (void)announce(exec, DO_WITHDRAW);
     }
-    pthread_mutex_unlock(&exec->announce_mutex);
 }
 
 /* Servers forget an announcement after 150 to 240 s, and a new meta leader may lack it. */
 static bool renew_announcement(struct executor *exec)
 {
-    pthread_mutex_lock(&exec->announce_mutex);
-    bool is_fresh = (exec->is_announced && clock_mono_ns() - exec->announced_ns < RENEW_NS) ||
-                    announce(exec, DO_ANNOUNCE);
-    pthread_mutex_unlock(&exec->announce_mutex);
-    return is_fresh;
+    LOCK_SCOPE(&exec->announce_mutex);
+    return (exec->is_announced && clock_mono_ns() - exec->announced_ns < RENEW_NS) ||
+           announce(exec, DO_ANNOUNCE);
 }
 
 /* If a fence was refused because all peers are offline, announce them as online and retry. */
@@ -363,7 +357,7 @@ void run_hold_quorum(struct executor *exec, size_t index, bool is_unsure)
         return;
     }
     struct step_ctx ctx = executor_step_ctx(exec, exec->rescue);
-    pthread_mutex_lock(&exec->rescue_mutex);
+    LOCK_SCOPE(&exec->rescue_mutex);
     if (exec->checked_ns == 0 || clock_mono_ns() - exec->checked_ns >= CHECKED_NS) {
         /* The rescue's guards must still hold: never renew it once the region is back. */
         if (step_has_lapsed(&ctx, exec->rescued_ns, is_unsure) &&
@@ -373,7 +367,6 @@ void run_hold_quorum(struct executor *exec, size_t index, bool is_unsure)
         }
         exec->checked_ns = clock_mono_ns();
     }
-    pthread_mutex_unlock(&exec->rescue_mutex);
 }
 
 /* After a REMOVE_PEER_FOR_QUORUM the rescue no longer expires, so no step must wait for that. */
@@ -428,16 +421,17 @@ static enum fs_status check_guards_and_link(struct attempt *attempt, struct err 
     struct step_ctx *ctx = &attempt->ctx;
     enum fs_status status = check_guards(attempt, err);
     attempt->is_queued = ctx->ticket != NULL && !link_pace_enter(ctx->link, ctx->ticket, 0);
-    if (status == ST_OK && attempt->is_queued) {
+    TRY(status);
+    if (attempt->is_queued) {
         step_show_status(ctx, STEP_AWAITS_LINK);
     }
-    while (status == ST_OK && attempt->is_queued && !step_is_stopping(ctx)) {
+    while (attempt->is_queued && !step_is_stopping(ctx)) {
         attempt->is_queued = !step_await_link(ctx);
         attempt->begun_ns = clock_mono_ns();
         wait_restart(&attempt->wait);
-        status = check_guards(attempt, err);
+        TRY(check_guards(attempt, err));
     }
-    return status;
+    return ST_OK;
 }
 
 /* Finish a WITHDRAW step. It runs alone, so is_announced can be read without its mutex. */
@@ -460,10 +454,9 @@ static void try_step(struct attempt *attempt)
     struct journal_answer *outcome = &attempt->outcome;
     const struct step_ops *ops = step_ops_of(ctx->step->kind);
     struct err err = {0};
-    struct strbuf body;
     *outcome = (struct journal_answer){.outcome = OUTCOME_REFUSED, .text = ctx->text};
     ctx->is_retryable = false;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     enum fs_status guards = check_guards_and_link(attempt, &err);
     attempt->is_guarded = guards != ST_OK;
     attempt->may_clear = guards == ST_TIMEOUT;
@@ -486,7 +479,6 @@ static void try_step(struct attempt *attempt)
     }
     ctx->body = NULL;
     ctx->lists = NULL; /* they do not show what this attempt has sent */
-    strbuf_destroy(&body);
 }
 
 /* The fence of a dead or evacuated origin that this step is the first to rely on; RUN_NONE if there is none. */
@@ -541,7 +533,7 @@ static bool renew_fence(const struct attempt *attempt)
     struct executor *exec = attempt->exec;
     size_t fence = find_needed_fence(exec, attempt->index);
     struct run_step_result result = {.end = STEP_END_STREAM_REFUSED};
-    struct api_reply info = {0};
+    API_REPLY(info);
     if (fence == RUN_NONE || attempt->outcome.outcome != OUTCOME_REFUSED) {
         return false;
     }
@@ -556,7 +548,6 @@ static bool renew_fence(const struct attempt *attempt)
     if (result.end == STEP_END_OK && quiesce < attempt->index) {
         run_step(exec, quiesce, &result);
     }
-    api_reply_end(&info);
     return result.end == STEP_END_OK;
 }
 
@@ -621,7 +612,7 @@ static enum run_step_end classify(struct attempt *attempt)
 {
     struct executor *exec = attempt->exec;
     enum run_step_end end = STEP_END_STREAM_REFUSED;
-    pthread_mutex_lock(&exec->mutex);
+    LOCK_SCOPE(&exec->mutex);
     run_peer_removal_note(exec, &attempt->ctx, attempt->outcome.outcome == OUTCOME_OK);
     if (attempt->outcome.outcome == OUTCOME_OK) {
         exec->timeouts = 0;
@@ -638,7 +629,6 @@ static enum run_step_end classify(struct attempt *attempt)
     } else if (attempt->outcome.outcome == OUTCOME_UNKNOWN || attempt->ctx.is_retryable) {
         end = STEP_END_STREAM_TIMED_OUT;
     }
-    pthread_mutex_unlock(&exec->mutex);
     return end;
 }
 

@@ -66,8 +66,7 @@ void run_decide_stop(const struct executor *exec)
 {
     const char *excepted = exec->options->excepted;
     struct run_stop *stop = &exec->report->stop;
-    struct strbuf list;
-    strbuf_init(&list, alloc_heap());
+    TEXT_BUF(list);
     for (size_t lane = RUN_LANE + 1; lane < exec->graph.lane_count; lane++) {
         if (is_left_out(exec, lane)) {
             put_stream(&exec->options->steps[exec->graph.lane_first[lane]], &list);
@@ -81,24 +80,21 @@ void run_decide_stop(const struct executor *exec)
         bool fits = !list.has_failed && list.length < sizeof(stop->except);
         text_copy(stop->except, sizeof(stop->except), fits ? list.text : "");
     }
-    strbuf_destroy(&list);
 }
 
 void run_journal_stop(const struct executor *exec)
 {
     const struct run_report *report = exec->report;
     size_t step = report->step;
-    struct strbuf json;
     for (size_t lane = exec->graph.lane_count; lane-- > 0 && report->stop.except[0] != '\0';) {
         step = is_left_out(exec, lane) ? exec->lanes[lane].stopped : step;
     }
-    strbuf_init(&json, alloc_heap());
+    TEXT_BUF(json);
     JSON_PUT(&json, JSON_TEXT("except", report->stop.except));
     if (report->stop.is_lasting && !json.has_failed) {
         (void)journal_value(exec->options->journal, exec->options->steps[step].id, JOURNAL_LASTING,
                             json.text, NULL);
     }
-    strbuf_destroy(&json);
 }
 
 void run_read_stop(const struct journal_state *logged, struct run_stop *out)

@@ -33,6 +33,7 @@
 #include "farshore/base/strbuf.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/util/json_out.h"
 #include "journal_line.h"
 
@@ -102,7 +103,7 @@ static void line_begin(struct journal *journal, const char *kind)
 static enum fs_status fail(struct journal *journal, int number, const char *what, struct err *err)
 {
     if (journal->error.status == ST_OK) {
-        err_set_errno(&journal->error, ST_IO, number, "journal %s: %s", journal->path, what);
+        (void)err_set_errno(&journal->error, ST_IO, number, "journal %s: %s", journal->path, what);
     }
     /* Cut off a partly written line, which would be read as torn. */
     if (ftruncate(journal->fd, journal->bytes) != 0) {
@@ -123,14 +124,14 @@ static enum fs_status write_line(struct journal *journal, struct err *err)
         return err_set(err, ST_INVALID, "the run has ended: journal %s", journal->path);
     }
     if (line->has_failed || !journal_hash(journal->chain, line->text, line->length, chain)) {
-        err_set(&journal->error, ST_NO_MEMORY, "journal: out of memory");
+        (void)err_set(&journal->error, ST_NO_MEMORY, "journal: out of memory");
         return err_set(err, ST_NO_MEMORY, "%s", journal->error.text);
     }
     strbuf_put(line, JOURNAL_SEAL);
     strbuf_put(line, chain);
     strbuf_put(line, "\"}\n");
     if (line->has_failed) {
-        err_set(&journal->error, ST_NO_MEMORY, "journal: out of memory");
+        (void)err_set(&journal->error, ST_NO_MEMORY, "journal: out of memory");
         return err_set(err, ST_NO_MEMORY, "%s", journal->error.text);
     }
     if (!file_write_all(journal->fd, line->text, line->length)) {
@@ -186,13 +187,20 @@ enum line_care {
     LINE_LAST, /* synced, and ends the journal */
 };
 
+static enum fs_status write_and_sync(struct journal *journal, enum line_care care, struct err *err)
+{
+    if (care == LINE_SYNCED_AND_RESERVED) {
+        TRY(reserve_space(journal, err));
+    }
+    TRY(write_line(journal, err));
+    journal->has_ended = journal->has_ended || (care == LINE_LAST);
+    return care != LINE_WRITTEN ? await_disk(journal, err) : ST_OK;
+}
+
 /* Releases the mutex. */
 static enum fs_status line_end(struct journal *journal, enum line_care care, struct err *err)
 {
-    enum fs_status status = care == LINE_SYNCED_AND_RESERVED ? reserve_space(journal, err) : ST_OK;
-    status = status == ST_OK ? write_line(journal, err) : status;
-    journal->has_ended = journal->has_ended || (status == ST_OK && care == LINE_LAST);
-    status = status == ST_OK && care != LINE_WRITTEN ? await_disk(journal, err) : status;
+    enum fs_status status = write_and_sync(journal, care, err);
     pthread_mutex_unlock(&journal->mutex);
     return status;
 }
@@ -201,7 +209,7 @@ static struct journal *journal_new(const char *path, struct err *err)
 {
     struct journal *journal = calloc(1, sizeof(*journal));
     if (journal == NULL) {
-        err_set(err, ST_NO_MEMORY, "journal: out of memory");
+        (void)err_set(err, ST_NO_MEMORY, "journal: out of memory");
         return NULL;
     }
     journal->fd = -1;
@@ -287,34 +295,28 @@ enum fs_status journal_begin(struct journal **out, const char *folder,
     if (!dir_make_all(folder)) {
         return err_set_errno(err, ST_IO, errno, "journal directory %s", folder);
     }
-    struct journal *journal = journal_new(path, err);
+    AUTO(journal_close_at) struct journal *journal = journal_new(path, err);
     if (journal == NULL) {
         return ST_NO_MEMORY;
     }
-    enum fs_status status = ST_OK;
     journal->fd = file_create(path, O_WRONLY | O_EXCL | O_APPEND);
     if (journal->fd < 0 || flock(journal->fd, LOCK_EX | LOCK_NB) != 0) {
-        status = err_set_errno(err, ST_IO, errno, "journal %s", path);
-        goto out;
+        return err_set_errno(err, ST_IO, errno, "journal %s", path);
     }
     journal->is_ours = true;
     line_begin(journal, "begin");
     json_int(&journal->json, "format", JOURNAL_FORMAT);
     put_members(&journal->json, head, journal_head_members, journal_head_member_count);
     put_steps(&journal->json, steps, step_count);
-    status = line_end(journal, LINE_SYNCED_AND_RESERVED, err);
+    enum fs_status status = line_end(journal, LINE_SYNCED_AND_RESERVED, err);
     if (status == ST_OK && !dir_sync(folder)) {
         status = fail(journal, errno, "sync of its directory", err);
     }
     if (status != ST_OK) {
         (void)unlink(path);
-    }
-out:
-    if (status != ST_OK) {
-        journal_close(journal);
         return status;
     }
-    *out = journal;
+    *out = TAKE(journal);
     return ST_OK;
 }
 
@@ -358,39 +360,27 @@ static enum fs_status report_locked(int fd, const char *path, struct err *err)
 enum fs_status journal_resume(struct journal **out, const char *path,
                               const struct journal_head *who, struct err *err)
 {
-    struct journal *journal = journal_new(path, err);
+    AUTO(journal_close_at) struct journal *journal = journal_new(path, err);
     if (journal == NULL) {
         return ST_NO_MEMORY;
     }
-    enum fs_status status = ST_OK;
     journal->fd = open(path, O_WRONLY | O_APPEND | O_CLOEXEC);
     if (journal->fd < 0) {
-        status =
-            err_set_errno(err, errno == ENOENT ? ST_NOT_FOUND : ST_IO, errno, "journal %s", path);
-        goto out;
+        return err_set_errno(err, errno == ENOENT ? ST_NOT_FOUND : ST_IO, errno, "journal %s",
+                             path);
     }
     if (flock(journal->fd, LOCK_EX | LOCK_NB) != 0) {
-        status = report_locked(journal->fd, path, err);
-        goto out;
+        return report_locked(journal->fd, path, err);
     }
-    status = journal_read(path, &journal->logged, err);
-    if (status == ST_OK) {
-        status = prepare_resume(journal, journal->logged, err);
-    }
-    if (status == ST_OK) {
-        line_begin(journal, "resume");
-        put_text(&journal->json, "operator", who->operator_);
-        put_text(&journal->json, "host", who->host);
-        put_text(&journal->json, "reason", who->reason);
-        json_int(&journal->json, "torn_bytes", (int64_t)journal->logged->torn_bytes);
-        status = line_end(journal, LINE_SYNCED_AND_RESERVED, err);
-    }
-out:
-    if (status != ST_OK) {
-        journal_close(journal);
-        return status;
-    }
-    *out = journal;
+    TRY(journal_read(path, &journal->logged, err));
+    TRY(prepare_resume(journal, journal->logged, err));
+    line_begin(journal, "resume");
+    put_text(&journal->json, "operator", who->operator_);
+    put_text(&journal->json, "host", who->host);
+    put_text(&journal->json, "reason", who->reason);
+    json_int(&journal->json, "torn_bytes", (int64_t)journal->logged->torn_bytes);
+    TRY(line_end(journal, LINE_SYNCED_AND_RESERVED, err));
+    *out = TAKE(journal);
     return ST_OK;
 }
 
@@ -488,10 +478,8 @@ enum fs_status journal_end(struct journal *journal, bool is_done, const char *te
 
 const char *journal_error(struct journal *journal)
 {
-    pthread_mutex_lock(&journal->mutex);
-    const char *text = journal->error.status == ST_OK ? NULL : journal->error.text;
-    pthread_mutex_unlock(&journal->mutex);
-    return text;
+    LOCK_SCOPE(&journal->mutex);
+    return journal->error.status == ST_OK ? NULL : journal->error.text;
 }
 
 const struct journal_state *journal_taken_up(const struct journal *journal)

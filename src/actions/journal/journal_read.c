@@ -364,32 +364,30 @@ enum fs_status journal_parse(const char *text, size_t length, struct journal_sta
 static bool has_long_line(const char *path)
 {
     size_t length = 0;
-    FILE *file = fopen(path, "re");
+    AUTO(fclose_at) FILE *file = fopen(path, "re");
     if (file == NULL) {
         return false;
     }
     for (int byte = 0; length <= LINE_BYTES_MOST && (byte = getc_unlocked(file)) != EOF;) {
         length = byte == '\n' ? 0 : length + 1;
     }
-    (void)fclose(file);
     return length > LINE_BYTES_MOST;
 }
 
 enum fs_status journal_read(const char *path, struct journal_state **out, struct err *err)
 {
     struct stat info;
-    struct strbuf text;
     size_t bytes = stat(path, &info) == 0 ? (size_t)info.st_size : 0;
     bool is_too_large = bytes > BYTES_MOST;
     if (!is_too_large && bytes > LINE_BYTES_MOST && has_long_line(path)) {
         return err_set(err, ST_NO_MEMORY, "journal %s: a line is longer than the limit of %zu MiB",
                        path, LINE_BYTES_MOST >> 20);
     }
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     enum fs_status status =
         is_too_large ? ST_FULL : file_read(path, FILE_ANY, BYTES_MOST, &text, NULL);
     if (status == ST_OK) {
-        status = journal_parse(text.text, text.length, out, err);
+        TRY(journal_parse(text.text, text.length, out, err));
     } else if (status == ST_FULL) {
         status = err_set(err, ST_NO_MEMORY, "journal %s: larger than the limit of %zu MiB", path,
                          BYTES_MOST >> 20);
@@ -397,7 +395,6 @@ enum fs_status journal_read(const char *path, struct journal_state **out, struct
         status =
             err_set_errno(err, errno == ENOENT ? ST_NOT_FOUND : ST_IO, errno, "journal %s", path);
     }
-    strbuf_destroy(&text);
     return status;
 }
 

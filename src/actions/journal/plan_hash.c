@@ -17,9 +17,7 @@ void plan_hash_text(const struct strbuf *text, char out[PLAN_HASH_BYTES])
 
 void plan_hash(const struct plan *plan, char out[PLAN_HASH_BYTES])
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     plan_canonical(plan, &text);
     plan_hash_text(&text, out);
-    strbuf_destroy(&text);
 }

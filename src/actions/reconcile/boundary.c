@@ -37,17 +37,14 @@ static enum fs_status query_history(struct search *search, const struct boundary
 {
     const struct api_request request = {.region = side->region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, side->stream)};
-    enum fs_status status = api_read(search->api, &request, &search->reply, search->err);
+    TRY(api_read(search->api, &request, &search->reply, search->err));
     const struct stream_info info = stream_info_of(json_span_buf(&search->reply.body));
-    if (status != ST_OK) {
-        return status;
-    }
     if (search->reply.outcome != OUTCOME_OK || !info.has_last_seq) {
         return err_set(search->err, ST_TIMEOUT, "cannot read %.100s in %.60s: %.250s", side->stream,
                        side->region, search->reply.text);
     }
     out->last_seq = info.state.last_seq;
-    status =
+    enum fs_status status =
         pair_store_find_promotion(search->api, side->region, info.raw, &out->record, search->err);
     if (status != ST_OK && status != ST_END) {
         return status;
@@ -65,9 +62,9 @@ static enum fs_status query_history(struct search *search, const struct boundary
 static enum fs_status query_next(struct search *search, const struct boundary_side *side,
                                  uint64_t from, struct stored_message *out)
 {
-    enum fs_status status = stored_message_query(search->api, side->region, side->stream, from,
-                                                 &search->reply, out, search->err);
-    return status == ST_OK && out->seq < from ? ST_END : status;
+    TRY(stored_message_query(search->api, side->region, side->stream, from, &search->reply, out,
+                             search->err));
+    return out->seq < from ? ST_END : ST_OK;
 }
 
 /* The first sequence in from..last that both streams hold. ST_END unless it is the same message. */
@@ -76,12 +73,8 @@ static enum fs_status find_common(struct search *search, uint64_t from, uint64_t
 {
     struct stored_message ours = {0}, theirs = {0};
     for (int i = 0; i < GAPS_MOST && from <= last; i++) {
-        enum fs_status status = query_next(search, search->fenced, from, &ours);
-        status =
-            status == ST_OK ? query_next(search, search->successor, ours.seq, &theirs) : status;
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(query_next(search, search->fenced, from, &ours));
+        TRY(query_next(search, search->successor, ours.seq, &theirs));
         if (theirs.seq == ours.seq) {
             *out = ours.seq;
             return theirs.at_ns == ours.at_ns && ours.seq <= last ? ST_OK : ST_END;
@@ -136,7 +129,9 @@ enum fs_status boundary_find(struct api *api, const struct boundary_side *fenced
     struct search search = {.api = api, .fenced = fenced, .successor = successor, .err = err};
     struct history ours = {0}, theirs = {0};
     enum fs_status status = query_history(&search, fenced, successor, &ours);
-    status = status == ST_OK ? query_history(&search, successor, fenced, &theirs) : status;
+    if (status == ST_OK) {
+        status = query_history(&search, successor, fenced, &theirs);
+    }
     /* The older stream's record is about a predecessor of the newer one. */
     const struct history *mirror = ours.created_ns > theirs.created_ns ? &ours : &theirs;
     *out = (struct boundary){mirror->has_record ? mirror->record.seq : 0,

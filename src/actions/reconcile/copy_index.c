@@ -159,10 +159,9 @@ static bool grow_subjects(struct copy_index *index)
     size_t old_room = index->subject_room;
     size_t room = old_room == 0 ? 1024 : old_room * 2;
     struct subject *grown = calloc(room, sizeof(*grown));
-    uint32_t *moved = calloc(old_room + 1, sizeof(*moved));
+    AUTO_FREE uint32_t *moved = calloc(old_room + 1, sizeof(*moved));
     if (grown == NULL || moved == NULL) {
         free(grown);
-        free(moved);
         return false;
     }
     for (size_t i = 0; i < old_room; i++) {
@@ -178,7 +177,6 @@ static bool grow_subjects(struct copy_index *index)
     for (size_t i = 0; i < index->count; i++) {
         index->subject_of[i] = moved[index->subject_of[i]];
     }
-    free(moved);
     free(old);
     index->subjects = grown;
     index->subject_room = room;

@@ -36,7 +36,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wall_clock.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/lifted_limits.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
@@ -150,8 +149,7 @@ static bool read_info(const struct strbuf *body, struct queried_stream *out)
     if (!info.has_config || !info.has_state) {
         return false;
     }
-    struct strbuf restored;
-    strbuf_init(&restored, alloc_heap());
+    TEXT_BUF(restored);
     struct json_span raw = lifted_restore(info.config.raw, 0, &restored);
     const struct stream_config config = stream_config_of(raw);
     if (out->config != NULL) {
@@ -170,31 +168,30 @@ static bool read_info(const struct strbuf *body, struct queried_stream *out)
     bool is_bucket = config_is_bucket(raw.text, raw.length);
     out->replaces_increments = is_bucket && config.allow_msg_counter;
     out->keeps_newest = is_bucket && !config.allow_msg_counter;
-    strbuf_destroy(&restored);
     return out->config == NULL || !out->config->has_failed;
 }
 
 static enum fs_status query_info(struct copying *copying, const char *region, const char *stream,
                                  bool may_be_queue, struct queried_stream *out, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, stream)};
-    enum fs_status status = api_read(copying->options.api, &request, &reply, err);
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+    TRY(api_read(copying->options.api, &request, &reply, err));
+    enum fs_status status = ST_OK;
+    if (reply.outcome != OUTCOME_OK) {
         status = reply.code == JS_ERR_NO_STREAM ? ST_NOT_FOUND : ST_TIMEOUT;
         (void)err_set(err, status, "%s: %.300s", stream, reply.text);
-    } else if (status == ST_OK && !read_info(&reply.body, out)) {
-        status = err_set(err, ST_TIMEOUT, "STREAM.INFO returned no state for %s", stream);
-    } else if (status == ST_OK && !out->has_leader) {
-        status = err_set(err, ST_TIMEOUT, "%s has no leader, so its contents are unknown", stream);
-    } else if (status == ST_OK && !out->keeps_all && !may_be_queue) {
-        status = err_set(
+    } else if (!read_info(&reply.body, out)) {
+        return err_set(err, ST_TIMEOUT, "STREAM.INFO returned no state for %s", stream);
+    } else if (!out->has_leader) {
+        return err_set(err, ST_TIMEOUT, "%s has no leader, so its contents are unknown", stream);
+    } else if (!out->keeps_all && !may_be_queue) {
+        return err_set(
             err, ST_REFUSED,
             "%s deletes consumed messages, so its history is unknown and cannot be compared",
             stream);
     }
-    api_reply_end(&reply);
     return status;
 }
 
@@ -202,10 +199,9 @@ static enum fs_status query_info(struct copying *copying, const char *region, co
 static enum fs_status query_record(struct copying *copying, struct err *err)
 {
     struct copying_options *options = &copying->options;
-    struct strbuf config;
+    TEXT_BUF(config);
     struct queried_stream mirror = {.config = &config};
     struct err why = {0};
-    strbuf_init(&config, alloc_heap());
     enum fs_status status = copying->recorded_in[0] == '\0'
                                 ? ST_NOT_FOUND
                                 : query_info(copying, options->successor_region,
@@ -222,20 +218,18 @@ static enum fs_status query_record(struct copying *copying, struct err *err)
         copying->record = options->assumed != NULL ? *options->assumed : copying->record;
         status = ST_OK;
     }
-    strbuf_destroy(&config);
     return status == ST_OK ? ST_OK : err_set(err, status, "%s", why.text);
 }
 
 static enum fs_status query_progress(struct copying *copying, struct err *err)
 {
     const struct copying_options *options = &copying->options;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span notes = {0};
     enum fs_status status =
         pair_store_read(options->api, options->successor_region, &reply, &notes, err);
     copying->progress = queue_progress_read(pair_note_find(notes, NOTE_COPIED, options->successor),
                                             json_span_buf(&copying->own_config));
-    api_reply_end(&reply);
     return status;
 }
 
@@ -401,17 +395,14 @@ static enum fs_status add_own(struct copying *copying, const struct stream_messa
         .is_expired = is_expired(copying, message),
         .is_there = is_recorded || decide_schedule(copying, message) == SCHEDULE_SETTLED ||
                     (is_trusted && tail_record_covers(&copying->record, seq))};
-    enum fs_status status = copying_identify(copying, dated, err);
-    status = status == ST_OK ? copy_index_add(copying->index, dated, err) : status;
-    if (status == ST_OK) {
-        copy_index_mark(copying->index, &mark);
-        subject_search_add(copying->search, message->subject);
+    TRY(copying_identify(copying, dated, err));
+    TRY(copy_index_add(copying->index, dated, err));
+    copy_index_mark(copying->index, &mark);
+    subject_search_add(copying->search, message->subject);
+    if (copying->conditions != NULL && !conditions_add(copying->conditions, message, seq)) {
+        return err_set(err, ST_NO_MEMORY, "out of memory for the messages' conditions");
     }
-    if (status == ST_OK && copying->conditions != NULL &&
-        !conditions_add(copying->conditions, message, seq)) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory for the messages' conditions");
-    }
-    return status;
+    return ST_OK;
 }
 
 /* A tail mirror replaces the header that shows the source, so there the subject decides. */
@@ -503,18 +494,15 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
 
 /* Remember a replicated message, so that a replay of it is recognised. */
 static enum fs_status take_before(struct copying *copying, const struct stream_message *message,
-                                  bool is_bare, struct err *err)
+                                  bool, struct err *)
 {
-    (void)is_bare;
-    (void)err;
     (void)replayed_take(copying->replayed, message);
     return ST_OK;
 }
 
 static enum fs_status take_successors(struct copying *copying, const struct stream_message *message,
-                                      bool is_bare, struct err *err)
+                                      bool is_bare, struct err *)
 {
-    (void)err;
     copy_index_compare(copying->index, message, is_bare);
     if (message->seq >
         copying->successor_state.last_seq) { /* a bucket is read until it has caught up */
@@ -524,10 +512,8 @@ static enum fs_status take_successors(struct copying *copying, const struct stre
 }
 
 static enum fs_status take_payload(struct copying *copying, const struct stream_message *message,
-                                   bool is_bare, struct err *err)
+                                   bool, struct err *)
 {
-    (void)is_bare;
-    (void)err;
     copy_index_supply(copying->index, message);
     return ST_OK;
 }
@@ -555,7 +541,9 @@ static enum fs_status compare_again(struct copying *copying, struct err *err)
                                       .is_own = true};
         status = copying_scan(copying, &own, err);
     }
-    status = status == ST_OK ? copying_scan(copying, &scan, err) : status;
+    if (status == ST_OK) {
+        status = copying_scan(copying, &scan, err);
+    }
     if (status != ST_OK) { /* the index is half matched, so start over */
         copying_forget(copying);
     }
@@ -573,7 +561,7 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
 {
     const struct copying_options *options = &copying->options;
     struct stored_message ours = {0}, theirs = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     uint64_t last = own->last_seq < options->successor_seq ? own->last_seq : options->successor_seq;
     *after_ns = 0;
     if (last == 0 || own->messages == 0 || copying_is_of_deleted(copying)) {
@@ -590,7 +578,6 @@ static enum fs_status find_overwritten(struct copying *copying, const struct str
         ours.at_ns > theirs.at_ns + skew_ns) {
         *after_ns = theirs.at_ns;
     }
-    api_reply_end(&reply);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -703,12 +690,9 @@ static enum fs_status begin(struct copying *copying, const struct queried_stream
     uint64_t tail_length = own->state.last_seq > options->successor_seq
                                ? own->state.last_seq - options->successor_seq
                                : 0;
-    enum fs_status status = find_overwritten(copying, &own->state, &copying->after_ns, err);
-    if (status == ST_OK && options->imports != NULL) {
-        status = copying_read_heads(copying, err);
-    }
-    if (status != ST_OK) {
-        return status;
+    TRY(find_overwritten(copying, &own->state, &copying->after_ns, err));
+    if (options->imports != NULL) {
+        TRY(copying_read_heads(copying, err));
     }
     copying->most_bytes = bulk_payload(options->api, options->successor_region);
     copying->by_server = copying->passed = copying->mirrored_last = 0;
@@ -729,7 +713,7 @@ static enum fs_status begin(struct copying *copying, const struct queried_stream
         copying_find_copies(copying, successors->state.last_seq);
     }
     copying->search = copying_may_search(copying, &successors->state) ? subject_search_new() : NULL;
-    status = copying_read_schedules(copying, &successors->state, err);
+    enum fs_status status = copying_read_schedules(copying, &successors->state, err);
     if (status != ST_OK) {
         copying_forget(copying);
         return status;
@@ -787,9 +771,9 @@ static enum fs_status read_new(struct copying *copying, struct err *err)
     struct copy_counts counts;
     successor.range.bytes =
         estimate_bytes(&copying->successor_state, successor.range.first, successor.range.last);
-    enum fs_status status = read_own(copying, err);
-    if (status != ST_OK || copying->lacks_schedules) {
-        return status;
+    TRY(read_own(copying, err));
+    if (copying->lacks_schedules) {
+        return ST_OK;
     }
     copy_index_trim(copying->index);
     copy_index_count(copying->index, &counts);
@@ -797,18 +781,16 @@ static enum fs_status read_new(struct copying *copying, struct err *err)
     bool has_conditions = conditions_exist(copying->conditions);
     if (copying->is_successor_queue ? has_conditions && counts.missing > 0
                                     : (copying->is_compared ? counts.missing : counts.all) > 0) {
-        status = copying_search(copying, &successor, err);
+        TRY(copying_search(copying, &successor, err));
     }
-    status = status == ST_OK ? compare_again(copying, err) : status;
-    if (status == ST_OK && has_conditions) {
+    TRY(compare_again(copying, err));
+    if (has_conditions) {
         conditions_note_end(copying->conditions, copying->successor_state.last_seq);
         copy_index_find_conflicts(copying->index);
     }
-    if (status == ST_OK) {
-        copying->is_compared = true;
-        end_search(copying);
-    }
-    return status;
+    copying->is_compared = true;
+    end_search(copying);
+    return ST_OK;
 }
 
 static enum fs_status compare(struct copying *copying, struct err *err)
@@ -831,17 +813,17 @@ static enum fs_status compare(struct copying *copying, struct err *err)
         /* not fenced: new messages may match skipped ones of the successor */
         copying_forget(copying);
     }
-    if (status == ST_OK && options->is_across_domains) {
-        status = successors.keeps_all ? ST_OK : query_progress(copying, err);
-        status = status == ST_OK && copying->index == NULL
-                     ? copying_begin_across(copying, !own.keeps_all, err)
-                     : status;
+    TRY(status);
+    if (options->is_across_domains) {
+        if (!successors.keeps_all) {
+            TRY(query_progress(copying, err));
+        }
+        if (copying->index == NULL) {
+            TRY(copying_begin_across(copying, !own.keeps_all, err));
+        }
     }
-    if (status == ST_OK && copying->index == NULL) {
-        status = begin(copying, &own, &successors, err);
-    }
-    if (status != ST_OK) {
-        return status;
+    if (copying->index == NULL) {
+        TRY(begin(copying, &own, &successors, err));
     }
     copying->state = own.state;
     copying->is_fenced = own.is_fenced;
@@ -857,7 +839,9 @@ enum fs_status copying_compare(struct copying *copying, struct err *err)
         copying->lacks_schedules = false;
         copying->reads_all_schedules = copying->reads_all_schedules || pass > 0;
         copying_forget(copying);
-        status = status == ST_OK ? compare(copying, err) : status;
+        if (status == ST_OK) {
+            status = compare(copying, err);
+        }
     }
     return status;
 }
@@ -883,7 +867,7 @@ enum fs_status copying_walk(struct copying *copying,
                                                    enum copy_fate fate, struct err *err),
                             void *context, struct err *err)
 {
-    struct copy_reader reader;
+    AUTO(copy_reader_close) struct copy_reader reader = {0};
     struct stream_message message;
     struct stream_range range =
         copying_own_range(copying, copying->replicated_seq + 1, copying->stream_read);
@@ -895,7 +879,6 @@ enum fs_status copying_walk(struct copying *copying,
             status = take(context, &message, copy_index_fate(copying->index, message.seq), err);
         }
     }
-    copy_reader_close(&reader);
     return status == ST_END ? ST_OK : status;
 }
 

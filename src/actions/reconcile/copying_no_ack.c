@@ -68,9 +68,7 @@ enum fs_status no_ack_confirm(struct copying *copying, const struct no_ack_batch
             *err = (struct err){0};
             continue;
         }
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(status);
         bool has_grown = copying->successor_state.last_seq >= before + batch->count;
         while ((missing = find_missing(copying, batch)) != 0 && copying->is_successor_queue &&
                has_grown) {

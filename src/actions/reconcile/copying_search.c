@@ -51,18 +51,16 @@ static bool is_settled(const struct copying *copying)
 }
 
 static enum fs_status take_copy(struct copying *copying, const struct stream_message *message,
-                                bool is_bare, struct err *err)
+                                bool is_bare, struct err *)
 {
-    (void)err;
     copy_index_compare(copying->index, message, is_bare);
     bool is_due = copying->read % (COUNT_LEAST + copy_index_size(copying->index) / 8) == 0;
     return is_due && is_settled(copying) ? ST_END : ST_OK;
 }
 
 static enum fs_status take_in_span(struct copying *copying, const struct stream_message *message,
-                                   bool is_bare, struct err *err)
+                                   bool is_bare, struct err *)
 {
-    (void)err;
     copy_index_compare(copying->index, message, is_bare);
     return message->at_ns > copying->span_end_ns ? ST_END : ST_OK;
 }
@@ -70,20 +68,17 @@ static enum fs_status take_in_span(struct copying *copying, const struct stream_
 /* Read the times at which the successor may have stored the same publish as the old stream. */
 static enum fs_status read_spans(struct copying *copying, struct copy_scan scan, struct err *err)
 {
-    enum fs_status status = ST_OK;
     scan.take = take_in_span;
-    for (size_t i = 0; status == ST_OK && copy_index_span(copying->index, i, &scan.range.after_ns,
-                                                          &copying->span_end_ns);
-         i++) {
-        status = copying_scan(copying, &scan, err);
+    for (size_t i = 0;
+         copy_index_span(copying->index, i, &scan.range.after_ns, &copying->span_end_ns); i++) {
+        TRY(copying_scan(copying, &scan, err));
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status take_early(struct copying *copying, const struct stream_message *message,
-                                 bool is_bare, struct err *err)
+                                 bool is_bare, struct err *)
 {
-    (void)err;
     copy_index_compare(copying->index, message, is_bare);
     bool is_enough = ++copying->early_count >= EARLY_LEAST &&
                      copying->early_count >= EARLY_PER_MESSAGE * copy_index_size(copying->index) &&
@@ -249,13 +244,13 @@ static enum fs_status search_around_copies(struct copying *copying, const struct
     copies.range.first = copying->copies_from;
     copies.range.last = near_seq < whole->range.last ? near_seq : whole->range.last;
     before.range.last = copying->copies_from - 1;
-    enum fs_status status = copying_scan(copying, &copies, err);
-    if (status == ST_OK && !is_settled(copying)) {
-        status = search_before(copying, before, err);
+    TRY(copying_scan(copying, &copies, err));
+    if (!is_settled(copying)) {
+        TRY(search_before(copying, before, err));
     }
     copies.range.first = near_seq + 1;
     copies.range.last = whole->range.last;
-    return status == ST_OK && !is_settled(copying) ? copying_scan(copying, &copies, err) : status;
+    return !is_settled(copying) ? copying_scan(copying, &copies, err) : ST_OK;
 }
 
 void copying_note_duplicate(struct copying *copying, uint64_t seq, uint64_t stored_seq)
@@ -277,26 +272,23 @@ static enum fs_status read_duplicates(struct copying *copying, struct copy_scan 
     scan.read = &read;
     scan.range.first = copying->duplicates.first;
     scan.range.last = copying->duplicates.last;
-    enum fs_status status = scan.range.first > 0 ? copying_scan(copying, &scan, err) : ST_OK;
-    if (status == ST_OK) {
-        copying->duplicates.first = copying->duplicates.last = 0;
+    if (scan.range.first > 0) {
+        TRY(copying_scan(copying, &scan, err));
     }
-    return status;
+    copying->duplicates.first = copying->duplicates.last = 0;
+    return ST_OK;
 }
 
 enum fs_status copying_search(struct copying *copying, const struct copy_scan *whole,
                               struct err *err)
 {
-    enum fs_status status = read_duplicates(copying, *whole, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(read_duplicates(copying, *whole, err));
     if (copying->search != NULL && copying->copies_from >= whole->range.first) {
-        status = search_around_copies(copying, whole, err);
+        TRY(search_around_copies(copying, whole, err));
     } else if (copying->search == NULL || !search_subjects(copying) ||
                !search_scopes(copying, &whole->range)) {
         return copying_scan(copying, whole, err);
     }
-    *whole->read = status == ST_OK ? whole->range.last : *whole->read;
-    return status;
+    *whole->read = whole->range.last;
+    return ST_OK;
 }

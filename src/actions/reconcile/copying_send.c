@@ -202,11 +202,9 @@ static enum fs_status take_reply(struct sender *sender, struct flight *flight,
 static enum fs_status take_answer(struct sender *sender, struct err *err)
 {
     struct nats_event *part = NULL;
-    enum fs_status status = bulk_take(sender->writer, ANSWER_NS, &part, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(bulk_take(sender->writer, ANSWER_NS, &part, err));
     struct flight *flight = &sender->flights[part->number % IN_FLIGHT_MOST];
+    enum fs_status status = ST_OK;
     if (flight->is_out && flight->number == part->number) { /* otherwise it is a repeated ack */
         status = take_reply(sender, flight, part, err);
     }
@@ -311,10 +309,7 @@ static enum fs_status put_headers(struct sender *sender, const struct stream_mes
     bool is_renamed = copy_index_is_renamed(copying->index, message->seq);
     bool has_space = copying->most_bytes <= OPTIONAL_BYTES ||
                      copy_has_room(message, stream, copying->most_bytes - OPTIONAL_BYTES);
-    enum fs_status status = copying_identify(copying, &named, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(copying_identify(copying, &named, err));
     if (has_space) {
         shorten_life(sender, &named);
     }
@@ -329,7 +324,7 @@ static enum fs_status put_headers(struct sender *sender, const struct stream_mes
         copy_make_id(stream, named.seq, id);
         copy_put_header(&sender->headers, COPY_OF, id);
     }
-    return sender->headers.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return sender->headers.has_failed ? err_no_memory(err) : ST_OK;
 }
 
 /*
@@ -343,7 +338,7 @@ static enum fs_status find_subject(struct sender *sender, const struct stream_me
     enum route_result result =
         subject_route(json_span_buf(&copying->config), message->subject, &sender->subject);
     if (sender->subject.has_failed) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     if (result == ROUTE_NONE) {
         char shown[80];
@@ -433,36 +428,34 @@ static enum fs_status check_size(struct sender *sender, uint64_t seq, size_t pay
 static enum fs_status send_copy(struct sender *sender, const struct stream_message *message,
                                 const struct nats_outgoing *copy, struct err *err)
 {
-    enum fs_status status = check_size(sender, message->seq, copy->body_bytes, err);
-    if (status == ST_OK && !sender->has_acks) {
-        status = no_ack_admit(sender->copying, &sender->unconfirmed, message,
-                              copy_wire_bytes(&sender->headers, copy->body_bytes), err);
+    TRY(check_size(sender, message->seq, copy->body_bytes, err));
+    if (!sender->has_acks) {
+        TRY(no_ack_admit(sender->copying, &sender->unconfirmed, message,
+                         copy_wire_bytes(&sender->headers, copy->body_bytes), err));
     }
     uint64_t number = sender->has_acks ? sender->number : NATS_UNNUMBERED;
-    return status == ST_OK ? bulk_publish(sender->writer, copy, number, err) : status;
+    return bulk_publish(sender->writer, copy, number, err);
 }
 
 static enum fs_status await_room(struct sender *sender, const struct stream_message *message,
                                  struct err *err)
 {
-    enum fs_status status = ST_OK;
     sender->must_compare =
         sender->must_compare || (!sender->has_acks && !has_room(sender, message));
-    while (status == ST_OK && sender->has_acks && !has_room(sender, message)) {
-        status = take_answer(sender, err);
+    while (sender->has_acks && !has_room(sender, message)) {
+        TRY(take_answer(sender, err));
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status publish(struct sender *sender, const struct stream_message *message,
                               struct err *err)
 {
     const struct copying *copying = sender->copying;
-    enum fs_status status = await_room(sender, message, err);
+    TRY(await_room(sender, message, err));
     /* A reply may have shown a newer value, whose sequence the copy would now expect. */
-    if (status != ST_OK || sender->must_compare ||
-        copy_index_fate(copying->index, message->seq) != COPY_MISSING) {
-        return status;
+    if (sender->must_compare || copy_index_fate(copying->index, message->seq) != COPY_MISSING) {
+        return ST_OK;
     }
     const char *subject = NULL;
     uint32_t *slot = copy_index_slot(copying->index, message->seq);
@@ -471,11 +464,8 @@ static enum fs_status publish(struct sender *sender, const struct stream_message
     if (sender->has_counters && !copying->is_successor_queue) {
         (void)copy_index_rename(copying->index, message->seq);
     }
-    status = find_subject(sender, message, &subject, err);
-    status = status == ST_OK ? put_headers(sender, message, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(find_subject(sender, message, &subject, err));
+    TRY(put_headers(sender, message, err));
     const struct condition condition = copy_index_condition(copying->index, message->seq);
     if (condition.scope != NULL) {
         put_condition(sender, message, condition);
@@ -488,14 +478,14 @@ static enum fs_status publish(struct sender *sender, const struct stream_message
     char *key = has_key ? strdup(message->subject) : NULL;
     if (sender->headers.has_failed || (has_key && key == NULL)) {
         free(key);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     const struct nats_outgoing outgoing = {.subject = subject,
                                            .body = sender->has_counters ? "" : message->body,
                                            .body_bytes = sender->has_counters ? 0 : message->length,
                                            .packed = sender->headers.text,
                                            .packed_bytes = sender->headers.length};
-    status = send_copy(sender, message, &outgoing, err);
+    enum fs_status status = send_copy(sender, message, &outgoing, err);
     if (status == ST_OK) {
         sender->flights[sender->number % IN_FLIGHT_MOST] = (struct flight){.number = sender->number,
                                                                            .seq = message->seq,
@@ -556,9 +546,8 @@ static enum fs_status write_intent(const struct sender *sender, uint64_t first, 
                                    struct err *err)
 {
     const struct copying_options *options = &sender->copying->options;
-    struct strbuf body;
     uint64_t left = sender->all - sender->copied;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT("stream", options->stream), JSON_TEXT("to", options->successor),
              JSON_UINT("first_seq", first),
              JSON_UINT("messages", left < BATCH_MOST ? left : BATCH_MOST));
@@ -567,11 +556,8 @@ static enum fs_status write_intent(const struct sender *sender, uint64_t first, 
                                            .subject = "(each message's own)",
                                            .body = body.text,
                                            .epoch = lock_epoch(sender->right->lock)};
-    enum fs_status status = body.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : journal_intent(sender->right->journal, &intent, number, err);
-    strbuf_destroy(&body);
-    return status;
+    TRY(strbuf_check(&body, err));
+    return journal_intent(sender->right->journal, &intent, number, err);
 }
 
 /* Journal and send one batch. Permit and lock are checked before and after the intent. */
@@ -581,14 +567,13 @@ static enum fs_status change(struct sender *sender, uint64_t first, struct err *
     int64_t begin_ns = clock_mono_ns();
     uint64_t number = 0, copied = sender->copied;
     struct err reported = {0};
-    enum fs_status status = api_check_right(right, err);
-    status = status == ST_OK ? write_intent(sender, first, &number, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(api_check_right(right, err));
+    TRY(write_intent(sender, first, &number, err));
     api_reach(right, "intent");
-    status = api_check_right(right, &reported);
-    status = status == ST_OK ? send_batch(sender, &reported) : status;
+    enum fs_status status = api_check_right(right, &reported);
+    if (status == ST_OK) {
+        status = send_batch(sender, &reported);
+    }
     api_reach(right, "sent");
     bool is_done = status == ST_OK || status == ST_END;
     if (is_done) {
@@ -609,7 +594,7 @@ static enum fs_status change(struct sender *sender, uint64_t first, struct err *
 static enum fs_status read_back(struct sender *sender, enum fs_status status, struct err *err)
 {
     struct err why = {0};
-    struct nats_event *part = NULL;
+    AUTO_FREE struct nats_event *part = NULL;
     copy_reader_close(&sender->reader);
     sender->reader = (struct copy_reader){0};
     enum fs_status stored = no_ack_confirm(sender->copying, &sender->unconfirmed, &why);
@@ -619,7 +604,6 @@ static enum fs_status read_back(struct sender *sender, enum fs_status status, st
     sender->copying->is_refused_by_config = false;
     struct err denial = {0};
     bool is_denied = bulk_take(sender->writer, 0, &part, &denial) == ST_REFUSED;
-    free(part);
     *err = is_denied ? denial : why;
     return is_denied ? ST_REFUSED : stored;
 }
@@ -654,7 +638,7 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     }
     struct sender *sender = calloc(1, sizeof(*sender));
     if (sender == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     const struct stream_range range = copying_own_range(copying, first, copying->stream_read);
     sender->copying = copying;
@@ -673,9 +657,10 @@ enum fs_status copying_send(struct copying *copying, const struct api_right *rig
     strbuf_init(&sender->headers, alloc_heap());
     /* The reader may wait for its turn, and a writer would hold a part of the window meanwhile. */
     enum fs_status status = copy_reader_open(&sender->reader, copying, &range, true, err);
-    status = status == ST_OK ? bulk_open_writer(options->api, options->successor_region,
-                                                counts.missing, &sender->writer, err)
-                             : status;
+    if (status == ST_OK) {
+        status = bulk_open_writer(options->api, options->successor_region, counts.missing,
+                                  &sender->writer, err);
+    }
     while (status == ST_OK && first != 0 && !sender->must_compare) {
         status = change(sender, first, err);
         first = copy_index_next(copying->index, first);

@@ -141,7 +141,7 @@ enum fs_status copying_identify(struct copying *copying, struct stream_message *
     copy_put_header(&copying->headers, COPY_ID, id);
     message->headers = copying->headers.text;
     message->header_bytes = copying->headers.length;
-    return copying->headers.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return copying->headers.has_failed ? err_no_memory(err) : ST_OK;
 }
 
 struct stream_state copying_imported(const struct copying *copying)
@@ -185,20 +185,17 @@ static enum fs_status put_awaited(const struct copying *copying, struct json_out
 {
     const struct copying_options *options = &copying->options;
     bool is_named = false; /* a consumer without a leader is listed without its filter */
-    struct strbuf listed;
-    strbuf_init(&listed, alloc_heap());
-    enum fs_status status = api_list_consumers(options->api, options->successor_region,
-                                               options->successor, &listed, &is_named, err);
-    for (struct json_list rows = json_list(json_span_buf(&listed), "");
-         status == ST_OK && json_list_object(&rows);) {
+    TEXT_BUF(listed);
+    TRY(api_list_consumers(options->api, options->successor_region, options->successor, &listed,
+                           &is_named, err));
+    for (struct json_list rows = json_list(json_span_buf(&listed), ""); json_list_object(&rows);) {
         struct json_span config = json_get(rows.item, "config");
         if (json_has(config, "durable_name")) {
             JSON_ADD(out, JSON_NESTED(NULL, JSON_SPAN("name", json_get(config, "durable_name")),
                                       JSON_SPAN("config", config)));
         }
     }
-    strbuf_destroy(&listed);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status copying_read_heads(struct copying *copying, struct err *err)
@@ -207,9 +204,8 @@ enum fs_status copying_read_heads(struct copying *copying, struct err *err)
     const struct stream_range range = {.stream = options->successor};
     struct tail_record all = {.after_seq = options->successor_seq};
     const char *key = options->skips_most > 0 ? "readers" : "consumers";
-    struct copy_reader reader = {0};
-    struct strbuf consumers;
-    strbuf_init(&consumers, alloc_heap());
+    AUTO(copy_reader_close) struct copy_reader reader = {0};
+    TEXT_BUF(consumers);
     struct json_out out = json_out(&consumers);
     struct json_list folders = json_list(json_span_text(options->imports), "");
     enum fs_status status = copy_reader_open(&reader, copying, &range, true, err);
@@ -232,12 +228,11 @@ enum fs_status copying_read_heads(struct copying *copying, struct err *err)
     copying->finished = 0;
     strbuf_reset(&copying->consumers);
     queue_group_consumers(json_span_buf(&consumers), &copying->consumers);
-    if (status == ST_OK && (consumers.has_failed || copying->consumers.has_failed)) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+    TRY(status);
+    if (consumers.has_failed || copying->consumers.has_failed) {
+        return err_no_memory(err);
     }
-    copy_reader_close(&reader);
-    strbuf_destroy(&consumers);
-    return status;
+    return ST_OK;
 }
 
 void copying_find_copies(struct copying *copying, uint64_t successor_last)
@@ -291,15 +286,11 @@ static struct tail_record record_after(const struct copying *copying, bool is_al
 
 static bool is_same_record(const struct tail_record *a, const struct tail_record *b)
 {
-    struct strbuf first, second;
-    strbuf_init(&first, alloc_heap());
-    strbuf_init(&second, alloc_heap());
+    TEXT_BUF(first);
+    TEXT_BUF(second);
     tail_record_put(a, &first);
     tail_record_put(b, &second);
-    bool is_same = !first.has_failed && text_equal(first.text, second.text);
-    strbuf_destroy(&first);
-    strbuf_destroy(&second);
-    return is_same;
+    return !first.has_failed && text_equal(first.text, second.text);
 }
 
 enum fs_status copying_begin_across(struct copying *copying, bool is_queue, struct err *err)
@@ -313,10 +304,10 @@ enum fs_status copying_begin_across(struct copying *copying, bool is_queue, stru
     options->successor_seq = copying->boundary.seq;
     copying->finished = 0;
     strbuf_reset(&copying->consumers);
-    return status == ST_OK && is_queue
-               ? api_list_consumers(options->api, options->region, options->stream,
-                                    &copying->consumers, &is_named, err)
-               : status;
+    TRY(status);
+    return is_queue ? api_list_consumers(options->api, options->region, options->stream,
+                                         &copying->consumers, &is_named, err)
+                    : ST_OK;
 }
 
 void copying_account(const struct copying *copying, struct copying_state *out)

@@ -59,31 +59,28 @@ static enum fs_status store_key(struct fetcher *fetcher, const char *key, struct
         {"_nats.ver", NULL}, {"_nats.level", NULL}, {WATCHER_FETCH_KEY, key}};
     char mirror[STREAM_NAME_BYTES] = "";
     struct api_reply *reply = &fetcher->reply;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     (void)json_get_text(json_span_text(plan_step_value(options->step, PLAN_RECORDED_IN)), "",
                         mirror, sizeof(mirror));
     const char *region = options->step->region;
     const struct api_request query = {.region = region,
                                       .subject = JS_SUBJECT(JS_STREAM_INFO, mirror)};
-    enum fs_status status = api_read(options->api, &query, reply, err);
-    if (status == ST_OK && reply->outcome == OUTCOME_OK) {
+    TRY(api_read(options->api, &query, reply, err));
+    if (reply->outcome == OUTCOME_OK) {
         struct json_span config = json_get(json_span_buf(&reply->body), "config");
-        status = edit_metadata(config.text, config.length, edits, ARRAY_COUNT(edits), &body, err);
+        TRY(edit_metadata(config.text, config.length, edits, ARRAY_COUNT(edits), &body, err));
         const struct api_request update = {
             .region = region, .subject = JS_SUBJECT(JS_STREAM_UPDATE, mirror), .body = body.text};
-        status = status == ST_OK ? api_change(options->api, options->right, &update, reply, err)
-                                 : status;
+        TRY(api_change(options->api, options->right, &update, reply, err));
     }
-    if (status == ST_OK && reply->outcome != OUTCOME_OK) {
+    if (reply->outcome != OUTCOME_OK) {
         bool is_lasting = reply->outcome == OUTCOME_REFUSED && reply->status < 500 &&
                           (!reply->is_unsent || reply->is_denied);
-        status = err_set(err, is_lasting ? ST_REFUSED : ST_TIMEOUT,
-                         "cannot store the key for the watchers in the metadata of %.100s: %.300s",
-                         mirror, reply->text);
+        TRY(err_set(err, is_lasting ? ST_REFUSED : ST_TIMEOUT,
+                    "cannot store the key for the watchers in the metadata of %.100s: %.300s",
+                    mirror, reply->text));
     }
-    strbuf_destroy(&body);
-    return status;
+    return ST_OK;
 }
 
 /* ---- one folder ---- */
@@ -117,10 +114,10 @@ static enum fs_status request_chunk(struct fetcher *fetcher, const char *body, s
         .is_seen = is_stopping,
         .context = fetcher};
     for (struct wait wait = wait_begin(WAIT_WATCHER_KEY);; wait_pause(&wait)) {
-        enum fs_status status = api_read(fetcher->options->api, &request, &fetcher->reply, err);
+        TRY(api_read(fetcher->options->api, &request, &fetcher->reply, err));
         struct json_span refusal = json_span_buf(&reply->body);
-        if (status != ST_OK || is_stopping(fetcher)) {
-            return status != ST_OK ? status : err_set(err, ST_REFUSED, "stopped during the fetch");
+        if (is_stopping(fetcher)) {
+            return err_set(err, ST_REFUSED, "stopped during the fetch");
         }
         if (reply->outcome != OUTCOME_OK) {
             return fail(fetcher, reply->is_denied ? ST_REFUSED : ST_TIMEOUT,
@@ -154,11 +151,10 @@ static void report_progress(struct fetcher *fetcher)
 static enum fs_status receive(struct fetcher *fetcher, int fd, struct err *err)
 {
     struct sealing sealing = {0};
-    struct strbuf label, body, plain;
     enum fs_status status = ST_OK;
-    strbuf_init(&label, alloc_heap());
-    strbuf_init(&body, alloc_heap());
-    strbuf_init(&plain, alloc_heap());
+    TEXT_BUF(label);
+    TEXT_BUF(body);
+    TEXT_BUF(plain);
     watcher_fetch_put_label(&fetcher->fetch, fetcher->server, &label);
     for (fetcher->bytes = 0; status == ST_OK && !sealing.has_ended;) {
         fetcher->fetch.chunk = sealing.number;
@@ -177,9 +173,6 @@ static enum fs_status receive(struct fetcher *fetcher, int fd, struct err *err)
         report_progress(fetcher);
     }
     explicit_bzero(&sealing, sizeof(sealing));
-    strbuf_destroy(&plain);
-    strbuf_destroy(&body);
-    strbuf_destroy(&label);
     return status;
 }
 
@@ -188,30 +181,24 @@ static enum fs_status fetch_folder(struct fetcher *fetcher, struct json_span fol
                                    struct system_scratch *file, struct strbuf *out, struct err *err)
 {
     struct watcher_fetch *fetch = &fetcher->fetch;
-    struct strbuf quoted;
     struct err why = {0};
     (void)json_get_text(folder, "server", fetcher->server, sizeof(fetcher->server));
     (void)json_get_text(folder, "account_key", fetch->account_key, sizeof(fetch->account_key));
     (void)json_get_text(folder, "stamp", fetch->stamp, sizeof(fetch->stamp));
-    enum fs_status status = system_scratch_open(file, fetcher->options->dir, err);
-    status = status == ST_OK ? receive(fetcher, file->fd, err) : status;
-    if (status == ST_OK && import_file_check(file->path, folder, &why) != ST_OK) {
+    TRY(system_scratch_open(file, fetcher->options->dir, err));
+    TRY(receive(fetcher, file->fd, err));
+    if (import_file_check(file->path, folder, &why) != ST_OK) {
         return err_set(err, ST_REFUSED,
                        "the folder of %.60s on %.60s is not as it was when the run was planned "
                        "(%.200s). Plan a new run",
                        fetch->stream, fetcher->server, why.text);
     }
-    if (status != ST_OK) {
-        return status;
-    }
-    strbuf_init(&quoted, alloc_heap());
+    TEXT_BUF(quoted);
     struct json_out value = json_out(&quoted);
     json_text(&value, NULL, file->path);
-    status = quoted.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                               : edit_object(folder.text, folder.length,
-                                             &(struct edit){"path", quoted.text}, 1, out, err);
-    strbuf_destroy(&quoted);
-    return status;
+    TRY(strbuf_check(&quoted, err));
+    return edit_object(folder.text, folder.length, &(struct edit){"path", quoted.text}, 1, out,
+                       err);
 }
 
 /* ---- all folders ---- */
@@ -236,9 +223,8 @@ static enum fs_status fetch_all(struct fetcher *fetcher, struct json_span folder
         struct plan_value *value = &spool->step.values[i];
         value->json = text_equal(value->name, PLAN_IMPORTS) ? spool->folders.text : value->json;
     }
-    return status == ST_OK && spool->folders.has_failed
-               ? err_set(err, ST_NO_MEMORY, "out of memory")
-               : status;
+    TRY(status);
+    return spool->folders.has_failed ? err_no_memory(err) : ST_OK;
 }
 
 enum fs_status import_fetch(struct import_spool **out, const struct import_fetch_options *options,

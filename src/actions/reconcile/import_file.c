@@ -55,10 +55,7 @@ static enum fs_status malformed(const struct cursor *cursor, const char *why, st
 /* ST_END at the end of the file. */
 static enum fs_status read_line(struct cursor *cursor, struct err *err)
 {
-    enum fs_status status = import_lines_next(&cursor->lines, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(import_lines_next(&cursor->lines, err));
     cursor->json = json_span_buf(&cursor->lines.line);
     return json_is_valid(cursor->json)
                ? ST_OK
@@ -70,7 +67,7 @@ static enum fs_status read_line(struct cursor *cursor, struct err *err)
 static bool put_string(struct json_span value, bool is_base64, struct strbuf *out)
 {
     struct json_reader in = json_reader(value);
-    char *text = json_next(&in) == JSON_STRING ? malloc(in.token_length + 1) : NULL;
+    AUTO_FREE char *text = json_next(&in) == JSON_STRING ? malloc(in.token_length + 1) : NULL;
     if (text == NULL) {
         return false;
     }
@@ -79,7 +76,6 @@ static bool put_string(struct json_span value, bool is_base64, struct strbuf *ou
     if (!is_base64) {
         strbuf_put_bytes(out, text, length);
     }
-    free(text);
     return is_read && !out->has_failed;
 }
 
@@ -189,7 +185,8 @@ static enum fs_status read_head(struct cursor *cursor, struct err *err)
     cursor->messages = 0;
     enum fs_status status = read_line(cursor, err);
     cursor->head = (struct plan_import){.offset = cursor->lines.offset};
-    return status == ST_OK ? take_head(cursor, cursor->json, err) : status;
+    TRY(status);
+    return take_head(cursor, cursor->json, err);
 }
 
 /* ST_END at the folder's end. */
@@ -241,7 +238,7 @@ static enum fs_status add_row(struct tail_imports *imports, const struct cursor 
 {
     struct plan_import *rows = realloc(imports->rows, (imports->count + 1) * sizeof(*rows));
     if (rows == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     imports->rows = rows;
     struct plan_import *row = &rows[imports->count++];
@@ -254,7 +251,7 @@ static enum fs_status add_row(struct tail_imports *imports, const struct cursor 
     row->stream = strdup(cursor->stream);
     if ((row->path == NULL && path != NULL) || row->account_key == NULL || row->stream == NULL) {
         free_row(&rows[--imports->count]);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     return ST_OK;
 }
@@ -329,7 +326,7 @@ enum fs_status tail_imports_add_listed(struct tail_imports *imports, const char 
     char *own_server = strdup(server), *own_stamp = strdup(stamp);
     enum fs_status status = own_server != NULL && own_stamp != NULL
                                 ? add_row(imports, &cursor, NULL, err)
-                                : err_set(err, ST_NO_MEMORY, "out of memory");
+                                : err_no_memory(err);
     if (status != ST_OK) {
         free(own_server);
         free(own_stamp);
@@ -363,10 +360,7 @@ static enum fs_status open_cursor(struct cursor *cursor, const char *path, int64
                                   struct err *err)
 {
     FILE *file = NULL;
-    enum fs_status status = open_file(path, &file, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(open_file(path, &file, err));
     return import_lines_begin(&cursor->lines, file, offset)
                ? ST_OK
                : err_set_errno(err, ST_IO, errno, "cannot read it");
@@ -381,24 +375,27 @@ static void close_cursor(struct cursor *cursor)
     }
 }
 
-enum fs_status tail_imports_add(struct tail_imports *imports, const char *path, struct err *err)
+static enum fs_status add_unless_known(struct tail_imports *imports, const char *path, FILE *file,
+                                       struct err *err)
 {
     char whole[PATH_MAX];
-    FILE *file = NULL;
-    enum fs_status status = open_file(path, &file, err);
-    if (status != ST_OK) {
-        return status;
-    }
     if (realpath(path, whole) == NULL) {
-        status = err_set_errno(err, ST_IO, errno, "cannot resolve its path");
+        return err_set_errno(err, ST_IO, errno, "cannot resolve its path");
     } else if (!text_is_clean(whole, strlen(whole))) {
-        status = err_set(err, ST_IO, "its path has control characters");
+        return err_set(err, ST_IO, "its path has control characters");
     }
     bool is_known = false;
-    for (size_t i = 0; status == ST_OK && i < imports->count; i++) {
+    for (size_t i = 0; i < imports->count; i++) {
         is_known = is_known || text_equal(imports->rows[i].path, whole);
     }
-    status = status == ST_OK && !is_known ? tail_imports_scan(imports, file, whole, err) : status;
+    return !is_known ? tail_imports_scan(imports, file, whole, err) : ST_OK;
+}
+
+enum fs_status tail_imports_add(struct tail_imports *imports, const char *path, struct err *err)
+{
+    FILE *file = NULL;
+    TRY(open_file(path, &file, err));
+    enum fs_status status = add_unless_known(imports, path, file, err);
     (void)fclose(file);
     return status;
 }
@@ -417,7 +414,9 @@ enum fs_status import_file_check(const char *path, struct json_span listed, stru
     struct cursor cursor = {.may_be_incomplete = json_is_true(listed, "incomplete")};
     strbuf_init(&cursor.storage, alloc_heap());
     enum fs_status status = open_cursor(&cursor, path, 0, err);
-    status = status == ST_OK ? read_head(&cursor, err) : status;
+    if (status == ST_OK) {
+        status = read_head(&cursor, err);
+    }
     while (status == ST_OK) {
         status = read_message(&cursor, err);
     }
@@ -484,16 +483,14 @@ enum fs_status import_reader_open(struct import_reader **out, struct json_span f
     }
     struct import_reader *reader = *out = calloc(1, sizeof(**out) + count * sizeof(struct folder));
     if (reader == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     reader->seq = range->first > 0 ? range->first - 1 : 0;
     reader->last = range->last;
-    enum fs_status status = ST_OK;
-    for (struct json_list list = json_list(folders, "");
-         status == ST_OK && json_list_object(&list);) {
-        status = open_folder(&reader->folders[reader->count++], list.item, range->stream, err);
+    for (struct json_list list = json_list(folders, ""); json_list_object(&list);) {
+        TRY(open_folder(&reader->folders[reader->count++], list.item, range->stream, err));
     }
-    return status;
+    return ST_OK;
 }
 
 struct json_span import_reader_head(const struct import_reader *reader, size_t index)

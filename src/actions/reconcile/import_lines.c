@@ -152,7 +152,6 @@ enum fs_status import_lines_next(struct import_lines *lines, struct err *err)
     if (problem != NULL) {
         return err_set(err, ST_CORRUPT, "line %" PRIu64 ": %s", lines->number, problem);
     }
-    return line->has_failed   ? err_set(err, ST_NO_MEMORY, "out of memory")
-           : line->length > 0 ? ST_OK
-                              : ST_END;
+    TRY(strbuf_check(line, err));
+    return line->length > 0 ? ST_OK : ST_END;
 }

@@ -21,7 +21,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
@@ -37,9 +36,9 @@ static enum fs_status query_stream(struct api *api, const char *region, const ch
 {
     const struct api_request request = {.region = region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, name)};
-    enum fs_status status = api_read(api, &request, reply, err);
-    if (status != ST_OK || reply->outcome == OUTCOME_OK) {
-        return status;
+    TRY(api_read(api, &request, reply, err));
+    if (reply->outcome == OUTCOME_OK) {
+        return ST_OK;
     }
     return reply->code == JS_ERR_NO_STREAM
                ? ST_NOT_FOUND
@@ -76,23 +75,19 @@ static enum fs_status put_config(const struct saver *saver, struct json_span inf
     const struct stream_config present = stream_info_of(info).config;
     const struct stream_config successor = stream_config_of(json_span_buf(&copying->config));
     struct tail_record record = {.after_seq = copying->options.successor_seq, .is_late = true}, old;
-    struct strbuf config;
     if (tail_record_read_any(present.raw, &old) && old.after_seq < record.after_seq) {
         record.after_seq = old.after_seq;
     }
     const char *subject = JS_SUBJECT(SUBJECT_PREFIX, copying_origin(copying), "*");
-    strbuf_init(&config, alloc_heap());
+    TEXT_BUF(config);
     JSON_PUT(&config, JSON_TEXT("name", saver->name),
              JSON_TEXT("description", "farshore: refused messages, which reconcile can deliver"),
              JSON_LIST("subjects", JSON_TEXT(NULL, subject)), JSON_TEXT("storage", "file"),
              JSON_TEXT("discard", "new"),
              JSON_UINT("max_bytes", present.max_bytes + bytes + bytes / 8 + SPARE_BYTES),
              JSON_UINT("num_replicas", successor.num_replicas));
-    enum fs_status status = config.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : tail_record_store(&record, json_span_buf(&config), out, err);
-    strbuf_destroy(&config);
-    return status;
+    TRY(strbuf_check(&config, err));
+    return tail_record_store(&record, json_span_buf(&config), out, err);
 }
 
 /* Create the stream, or make room in it. */
@@ -100,9 +95,8 @@ static enum fs_status prepare(const struct saver *saver, const struct api_right 
                               uint64_t bytes, bool *is_new, struct err *err)
 {
     const struct copying_options *options = &saver->copying->options;
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(body);
     enum fs_status status =
         query_stream(options->api, options->successor_region, saver->name, &reply, err);
     *is_new = status == ST_NOT_FOUND;
@@ -112,54 +106,47 @@ static enum fs_status prepare(const struct saver *saver, const struct api_right 
     const char *subject = JS_SUBJECT(*is_new ? JS_STREAM_CREATE : JS_STREAM_UPDATE, saver->name);
     const struct api_request request = {
         .region = options->successor_region, .subject = subject, .body = body.text};
-    status = status == ST_OK ? api_change(options->api, right, &request, &reply, err) : status;
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        status = err_set(err, ST_REFUSED, "%.300s", reply.text);
+    TRY(status);
+    TRY(api_change(options->api, right, &request, &reply, err));
+    if (reply.outcome != OUTCOME_OK) {
+        return err_set(err, ST_REFUSED, "%.300s", reply.text);
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status await_subject(const struct saver *saver, struct err *err)
 {
     const struct copying_options *options = &saver->copying->options;
     const char *subject = JS_SUBJECT(SUBJECT_PREFIX, copying_origin(saver->copying), "head");
-    struct api_reply reply = {0};
-    enum fs_status status =
-        api_await_subject(options->api, options->successor_region, subject, &reply, err);
-    api_reply_end(&reply);
-    return status;
+    API_REPLY(reply);
+    return api_await_subject(options->api, options->successor_region, subject, &reply, err);
 }
 
 static enum fs_status publish(struct saver *saver, const char *kind, const char *bytes,
                               size_t length, struct err *err)
 {
     const char *subject = JS_SUBJECT(SUBJECT_PREFIX, copying_origin(saver->copying), kind);
-    struct nats_event *ack = NULL;
+    AUTO_FREE struct nats_event *ack = NULL;
     struct api_reply reply = {0};
     const struct nats_outgoing message = {.subject = subject, .body = bytes, .body_bytes = length};
-    enum fs_status status = bulk_publish(saver->writer, &message, saver->number++, err);
-    status = status == ST_OK ? bulk_take(saver->writer, ANSWER_NS, &ack, err) : status;
-    if (status == ST_OK &&
-        (ack->status != 0 || ack->number + 1 != saver->number ||
-         json_u64(json_span(ack->bytes, ack->length), "seq") == 0 ||
-         !json_is_text(json_span(ack->bytes, ack->length), "stream", saver->name))) {
+    TRY(bulk_publish(saver->writer, &message, saver->number++, err));
+    TRY(bulk_take(saver->writer, ANSWER_NS, &ack, err));
+    if (ack->status != 0 || ack->number + 1 != saver->number ||
+        json_u64(json_span(ack->bytes, ack->length), "seq") == 0 ||
+        !json_is_text(json_span(ack->bytes, ack->length), "stream", saver->name)) {
         api_parse_reply(&reply, ack->bytes, ack->length);
-        status = err_set(err, ST_REFUSED, "a message was not stored: %.300s",
-                         ack->status == NATS_STATUS_NO_RESPONDERS ? "no responders" : reply.text);
+        return err_set(err, ST_REFUSED, "a message was not stored: %.300s",
+                       ack->status == NATS_STATUS_NO_RESPONDERS ? "no responders" : reply.text);
     }
-    free(ack);
-    return status;
+    return ST_OK;
 }
 
 /* Send the text so far, and empty it. */
 static enum fs_status flush(struct saver *saver, const char *kind, struct err *err)
 {
     struct strbuf *text = &saver->text;
-    enum fs_status status = text->has_failed || saver->headers.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : ST_OK;
+    enum fs_status status =
+        text->has_failed || saver->headers.has_failed ? err_no_memory(err) : ST_OK;
     for (size_t at = 0; status == ST_OK && at < text->length; at += saver->part_bytes) {
         size_t left = text->length - at;
         status = publish(saver, kind, text->text + at,
@@ -249,13 +236,22 @@ static enum fs_status save_folder(struct saver *saver, struct err *err)
              JSON_INT("after_seq", 0), JSON_INT("last_seq", 0), JSON_INT("replicas", 0));
     json_close(&head, '}');
     strbuf_put_char(&saver->text, '\n');
-    enum fs_status status = flush(saver, "head", err);
-    status = status == ST_OK ? copying_walk(saver->copying, save_message, saver, err) : status;
-    status = status == ST_OK ? flush(saver, "part", err) : status;
+    TRY(flush(saver, "head", err));
+    TRY(copying_walk(saver->copying, save_message, saver, err));
+    TRY(flush(saver, "part", err));
     JSON_PUT(&saver->text, JSON_INT("end", 1), JSON_UINT("messages", saver->messages),
              JSON_UINT("last_seq", saver->last_seq));
     strbuf_put_char(&saver->text, '\n');
-    return status == ST_OK ? flush(saver, "end", err) : status;
+    return flush(saver, "end", err);
+}
+
+static enum fs_status write_folder(uint64_t bytes, const struct copying_options *options,
+                                   struct saver *saver, struct err *err)
+{
+    TRY(await_subject(saver, err));
+    TRY(bulk_open_writer(options->api, options->successor_region,
+                         2 * (bytes / saver->part_bytes) + 8, &saver->writer, err));
+    return save_folder(saver, err);
 }
 
 enum fs_status refused_stream_save(struct copying *copying, const struct api_right *right,
@@ -274,19 +270,15 @@ enum fs_status refused_stream_save(struct copying *copying, const struct api_rig
     strbuf_init(&saver.headers, alloc_heap());
     enum fs_status status = prepare(&saver, right, bytes, &is_new, err);
     bool is_created = status == ST_OK && is_new;
-    status = status == ST_OK ? await_subject(&saver, err) : status;
-    status = status == ST_OK
-                 ? bulk_open_writer(options->api, options->successor_region,
-                                    2 * (bytes / saver.part_bytes) + 8, &saver.writer, err)
-                 : status;
-    status = status == ST_OK ? save_folder(&saver, err) : status;
+    if (status == ST_OK) {
+        status = write_folder(bytes, options, &saver, err);
+    }
     /* Only a stream that this call has created goes: an older one may be the only copy of earlier
      * messages. The new messages are still in their source, also if the process dies here. */
     if (status != ST_OK && is_created) {
-        struct api_reply reply = {0};
+        API_REPLY(reply);
         (void)refused_stream_delete(options->api, right, options->successor_region, saver.name,
                                     &reply, NULL);
-        api_reply_end(&reply);
     }
     bulk_close(saver.writer);
     strbuf_destroy(&saver.text);
@@ -320,8 +312,8 @@ enum fs_status refused_stream_load(struct api *api, const char *region, const ch
                                    const struct system_scratch *file, struct strbuf *folders,
                                    struct err *err)
 {
-    struct api_reply reply = {0};
-    struct stream_reader *reader = NULL;
+    API_REPLY(reply);
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct json_out out = json_out(folders);
     enum fs_status status = query_stream(api, region, name, &reply, err);
     const struct stream_info info = stream_info_of(json_span_buf(&reply.body));
@@ -333,15 +325,15 @@ enum fs_status refused_stream_load(struct api *api, const char *region, const ch
     json_open(&out, NULL, '[');
     if (status == ST_OK && range.last > 0) {
         status = stream_reader_open(&reader, api, &range, err);
-        status = status == ST_OK ? load_parts(reader, file, &out, err) : status;
+        if (status == ST_OK) {
+            status = load_parts(reader, file, &out, err);
+        }
     } else if (status == ST_NOT_FOUND) {
         status = ST_OK;
     }
     json_close(&out, ']');
-    stream_reader_close(reader);
-    api_reply_end(&reply);
-    return status == ST_OK && folders->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                                  : status;
+    TRY(status);
+    return strbuf_check(folders, err);
 }
 
 enum fs_status refused_stream_walk(struct api *api, const char *region, const char *origin,
@@ -351,33 +343,31 @@ enum fs_status refused_stream_walk(struct api *api, const char *region, const ch
                                    void *context, struct err *err)
 {
     char name[STREAM_NAME_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err why = {0};
     enum fs_status status = tail_refused_name(origin, name)
                                 ? query_stream(api, region, name, &reply, &why)
                                 : ST_NOT_FOUND;
     bool is_absent =
         status == ST_NOT_FOUND || reply.is_denied; /* such a login keeps none, either */
-    api_reply_end(&reply);
     if (status != ST_OK) {
         return is_absent ? ST_OK : err_set(err, status, "%s", why.text);
     }
     const struct stream_range range = {.stream = origin, .first = 1, .last = UINT64_MAX};
-    struct system_scratch file = {0};
+    AUTO(system_scratch_close) struct system_scratch file = {0};
     struct import_reader *reader = NULL;
     struct stream_message message;
-    struct strbuf folders;
-    strbuf_init(&folders, alloc_heap());
+    TEXT_BUF(folders);
     status = system_scratch_open(&file, NULL, err);
-    status =
-        status == ST_OK ? refused_stream_load(api, region, name, &file, &folders, err) : status;
-    status = status == ST_OK ? import_reader_open(&reader, json_span_buf(&folders), &range, err)
-                             : status;
+    if (status == ST_OK) {
+        status = refused_stream_load(api, region, name, &file, &folders, err);
+    }
+    if (status == ST_OK) {
+        status = import_reader_open(&reader, json_span_buf(&folders), &range, err);
+    }
     while (status == ST_OK && (status = import_reader_next(reader, &message, err)) == ST_OK) {
         status = take(context, &message, err);
     }
     import_reader_close(reader);
-    system_scratch_close(&file);
-    strbuf_destroy(&folders);
     return status == ST_END ? ST_OK : status;
 }

@@ -38,7 +38,7 @@ static bool is_short(const struct stream_range *range)
 /* A failover leaves a gap before the new messages, so a long range may have only a few, at its end. */
 static void skip_gap(struct api *api, struct stream_range *range)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stored_message next;
     enum fs_status status =
         stored_message_query(api, range->region, range->stream, range->first, &reply, &next, NULL);
@@ -46,7 +46,6 @@ static void skip_gap(struct api *api, struct stream_range *range)
         range->first = status == ST_OK && next.seq < range->last ? next.seq : range->last;
         range->bytes = reply.body.length * SHORT_RANGE_MOST; /* the estimate counted the gap */
     }
-    api_reply_end(&reply);
 }
 
 static void fetch_slot(void *context, size_t index)

@@ -378,9 +378,6 @@ enum route_result subject_route(struct json_span config, const char *stored, str
 
 bool subject_is_published(struct json_span config, const char *stored)
 {
-    struct strbuf subject;
-    strbuf_init(&subject, alloc_heap());
-    bool is_routed = subject_route(config, stored, &subject) != ROUTE_NONE;
-    strbuf_destroy(&subject);
-    return is_routed;
+    TEXT_BUF(subject);
+    return subject_route(config, stored, &subject) != ROUTE_NONE;
 }

@@ -18,7 +18,6 @@
 #include "actions/streams/stored_message.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 
 #define TEXT_BYTES_MOST ((size_t)16 << 20) /* of the added subjects */
 #define ROUNDS_MOST 66                     /* enough for a key's longest history */
@@ -159,14 +158,13 @@ static bool take_reply(struct walk *walk, struct cursor *cursor, const struct na
 
 static bool await_reply(struct walk *walk, size_t *in_flight)
 {
-    struct nats_event *part = NULL;
+    AUTO_FREE struct nats_event *part = NULL;
     bool is_good = bulk_take(walk->bulk, ANSWER_NS, &part, NULL) == ST_OK;
     if (is_good && part->number < walk->count && walk->cursors[part->number].is_awaited) {
         walk->cursors[part->number].is_awaited = false;
         --*in_flight;
         is_good = take_reply(walk, &walk->cursors[part->number], part);
     }
-    free(part);
     return is_good;
 }
 

@@ -99,7 +99,7 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
 {
     struct err err = {0};
     struct copying_state state = {0};
-    struct counter *counter = calloc(1, sizeof(*counter));
+    AUTO_FREE struct counter *counter = calloc(1, sizeof(*counter));
     struct copying *copying = copying_for_step(
         step, &(struct copying_options){.api = api_in_account(api, plan_step_key(step)),
                                         .assumed = is_assumed ? record : NULL,
@@ -151,7 +151,6 @@ static enum fs_status count_step(struct api *api, const struct plan_step *step, 
     repeats = repeats > out->finished ? repeats - out->finished : 0;
     out->repeats = repeats < out->missing ? repeats : out->missing;
     text_copy(out->why, sizeof(out->why), status == ST_OK ? "" : err.text);
-    free(counter);
     copying_free(copying);
     return status;
 }
@@ -269,7 +268,7 @@ static enum fs_status export_one(void *context, const struct stream_message *mes
     }
     exporter->count++;
     return exporter->line.has_failed
-               ? err_set(err, ST_NO_MEMORY, "out of memory")
+               ? err_no_memory(err)
                : exporter->put(exporter->context, exporter->line.text, exporter->line.length, err);
 }
 
@@ -290,9 +289,10 @@ enum fs_status tail_export(struct api *api, const struct plan_step *step,
     struct copying *copying = copying_for_step(
         step, &(struct copying_options){.api = api_in_account(api, plan_step_key(step))});
     strbuf_init(&exporter.line, alloc_heap());
-    enum fs_status status = copying == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : copying_compare(copying, err);
-    status = status == ST_OK ? copying_walk(copying, export_one, &exporter, err) : status;
+    enum fs_status status = copying == NULL ? err_no_memory(err) : copying_compare(copying, err);
+    if (status == ST_OK) {
+        status = copying_walk(copying, export_one, &exporter, err);
+    }
     *count = exporter.count;
     strbuf_destroy(&exporter.line);
     copying_free(copying);

@@ -30,16 +30,14 @@ uint64_t tail_origin_seq(const struct stream_message *message)
  * may_be_new also if it was stored after the new stream was created. */
 static uint64_t query_origin_seq(const struct tail_filter *filter, uint64_t *seq, bool may_be_new)
 {
-    struct strbuf storage;
     struct stream_message message = {0};
-    strbuf_init(&storage, alloc_heap());
+    TEXT_BUF(storage);
     bool is_read = stored_message_fetch(filter->api, filter->tail_region, filter->tail, *seq,
                                         &storage, &message, NULL) == ST_OK;
     uint64_t origin_seq = is_read && (may_be_new || message.at_ns < filter->created_ns)
                               ? tail_origin_seq(&message)
                               : 0;
     *seq = message.seq;
-    strbuf_destroy(&storage);
     return origin_seq;
 }
 
@@ -62,9 +60,8 @@ static enum fs_status compare_payloads(const struct tail_filter *filter,
                                        const struct stream_message *message,
                                        const struct stream_message *other, struct err *err)
 {
-    struct strbuf storage;
     struct stream_message own = *message;
-    strbuf_init(&storage, alloc_heap());
+    TEXT_BUF(storage);
     enum fs_status status =
         message->body != NULL ? ST_OK
                               : stored_message_fetch(filter->api, filter->tail_region, filter->tail,
@@ -74,9 +71,8 @@ static enum fs_status compare_payloads(const struct tail_filter *filter,
                          filter->tail);
     } else if (status == ST_OK && own.length == other->length &&
                (own.length == 0 || memcmp(own.body, other->body, own.length) == 0)) {
-        status = ST_AGAIN;
+        return ST_AGAIN;
     }
-    strbuf_destroy(&storage);
     return status;
 }
 
@@ -84,15 +80,16 @@ static enum fs_status compare_payloads(const struct tail_filter *filter,
 static enum fs_status compare(const struct tail_filter *filter,
                               const struct stream_message *message, uint64_t seq, struct err *err)
 {
-    struct strbuf storage;
     struct stream_message other = {0};
-    strbuf_init(&storage, alloc_heap());
+    TEXT_BUF(storage);
     enum fs_status status = stored_message_fetch(filter->api, filter->region, filter->stream, seq,
                                                  &storage, &other, err);
     if (status == ST_OK && other.seq == seq) {
         bool is_alike =
             strcmp(other.subject, message->subject) == 0 && other.length == message->length;
-        status = is_alike ? compare_payloads(filter, message, &other, err) : ST_OK;
+        if (is_alike) {
+            TRY(compare_payloads(filter, message, &other, err));
+        }
     } else if (status == ST_OK || status == ST_END) {
         /* Unless the new stream never had that sequence, the message was consumed or replaced. */
         /* Markers with ids may follow the gap, which only the origin's own messages cross in order. */
@@ -102,7 +99,6 @@ static enum fs_status compare(const struct tail_filter *filter,
                          (status == ST_END && seq > filter->last_seq);
         status = is_unused ? ST_OK : ST_AGAIN;
     }
-    strbuf_destroy(&storage);
     return status;
 }
 

@@ -38,7 +38,7 @@ enum fs_status step_begin(struct step_ctx *ctx, struct err *err)
         return ST_OK;
     }
     ctx->state = calloc(1, bytes);
-    return ctx->state != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+    return ctx->state != NULL ? ST_OK : err_no_memory(err);
 }
 
 void step_end(struct step_ctx *ctx)
@@ -107,14 +107,13 @@ enum fs_status step_send(struct step_ctx *ctx, struct api_reply *reply, struct e
         status = send_body(ctx, ctx->body, reply, err);
     } while (status == ST_OK && reply->code == JS_ERR_RECONFIGURING && wait_retry(&wait));
     const struct edit repair = find_repair(ctx, reply);
-    if (status == ST_OK && repair.name != NULL) {
-        struct strbuf body;
-        strbuf_init(&body, alloc_heap());
-        status = edit_object(ctx->body, strlen(ctx->body), &repair, 1, &body, err);
-        status = status == ST_OK ? send_body(ctx, body.text, reply, err) : status;
-        strbuf_destroy(&body);
+    TRY(status);
+    if (repair.name != NULL) {
+        TEXT_BUF(body);
+        TRY(edit_object(ctx->body, strlen(ctx->body), &repair, 1, &body, err));
+        TRY(send_body(ctx, body.text, reply, err));
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status step_send_body(struct step_ctx *ctx, const char *body, struct api_reply *reply,
@@ -138,8 +137,8 @@ enum fs_status step_change(struct step_ctx *ctx, const char *subject, const char
 enum fs_status step_keep_built(struct step_ctx *ctx, const char *name, struct strbuf *json,
                                struct err *err)
 {
-    enum fs_status status = json->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                             : step_keep(ctx, name, json->text, err);
+    enum fs_status status =
+        json->has_failed ? err_no_memory(err) : step_keep(ctx, name, json->text, err);
     strbuf_destroy(json);
     return status;
 }
@@ -185,17 +184,16 @@ static enum step_check query_info(struct step_ctx *ctx, const char *region, cons
                                   const char *stream, struct api_reply *reply)
 {
     char wanted[STREAM_NAME_BYTES] = "";
-    enum step_check checked = step_query_in(ctx, region, JS_SUBJECT(JS_STREAM_INFO, stream), reply);
-    if (checked == STEP_CHECK_YES && domain != NULL &&
-        !(json_get_text(json_span_text(domain), "", wanted, sizeof(wanted)) &&
-          json_is_text(json_span_buf(&reply->body), "domain", wanted))) {
+    TRY_CHECK(step_query_in(ctx, region, JS_SUBJECT(JS_STREAM_INFO, stream), reply));
+    if (domain != NULL && !(json_get_text(json_span_text(domain), "", wanted, sizeof(wanted)) &&
+                            json_is_text(json_span_buf(&reply->body), "domain", wanted))) {
         strbuf_reset(&reply->body); /* no caller may take it for this stream's */
         return step_report(ctx, STEP_CHECK_NO_RESPONSE,
                            "the connection to %.100s does not lead to the JetStream domain %.100s: "
                            "check that region's URLs",
                            region, wanted);
     }
-    return checked;
+    return STEP_CHECK_YES;
 }
 
 enum step_check step_query_stream(struct step_ctx *ctx, const char *stream, struct api_reply *reply)
@@ -361,9 +359,8 @@ enum step_check step_query_listed(struct step_ctx *ctx, const char *subject)
     bool is_filtered = subject != NULL && subject[0] != '\0';
     enum step_check checked = STEP_CHECK_NO;
     for (uint64_t offset = 0, total = 1; checked == STEP_CHECK_NO && offset < total;) {
-        struct api_reply reply = {0};
-        struct strbuf body;
-        strbuf_init(&body, alloc_heap());
+        API_REPLY(reply);
+        TEXT_BUF(body);
         JSON_PUT(&body, JSON_IF(is_filtered, JSON_TEXT("subject", subject)),
                  JSON_UINT("offset", offset));
         bool is_answered =
@@ -376,8 +373,6 @@ enum step_check step_query_listed(struct step_ctx *ctx, const char *subject)
                       : STEP_CHECK_NO_RESPONSE;
         total = json_u64(page, "total");
         offset += limit;
-        api_reply_end(&reply);
-        strbuf_destroy(&body);
     }
     return checked;
 }
@@ -387,18 +382,15 @@ struct replica_search {
     struct json_span detail;
 };
 
-static bool wants_account(void *context, const struct jsz_account *account)
+static bool wants_account(void *, const struct jsz_account *)
 {
-    (void)context;
-    (void)account;
     return true;
 }
 
-static void take_stream(void *context, const struct jsz_account *account, struct json_reader *in)
+static void take_stream(void *context, const struct jsz_account *, struct json_reader *in)
 {
     struct replica_search *search = context;
     struct json_span detail = json_read_span(in);
-    (void)account;
     if (json_is_text(detail, "name", search->stream)) {
         search->detail = detail;
     }
@@ -424,14 +416,13 @@ static enum step_check has_copied(struct step_ctx *ctx, const char *region, cons
                                   uint64_t copied, uint64_t goal)
 {
     struct stored_message next;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
     if (copied >= goal) {
         return STEP_CHECK_YES;
     }
     enum fs_status status =
         stored_message_query(ctx->api, region, source, copied + 1, &reply, &next, &err);
-    api_reply_end(&reply);
     if (status != ST_OK && status != ST_END) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
     }

@@ -34,7 +34,7 @@ struct each {
 /* Wait until an item may begin. False if none is left. */
 static bool begin_item(struct each *each, size_t *item)
 {
-    pthread_mutex_lock(&each->mutex);
+    LOCK_SCOPE(&each->mutex);
     while (each->running >= each->width && each->next < each->count && !each->has_stopped) {
         pthread_cond_wait(&each->changed, &each->mutex);
     }
@@ -47,7 +47,6 @@ static bool begin_item(struct each *each, size_t *item)
         each->running < each->width) { /* the next thread that waits is not held either */
         pthread_cond_signal(&each->changed);
     }
-    pthread_mutex_unlock(&each->mutex);
     return has_item;
 }
 
@@ -61,12 +60,11 @@ static bool do_next(struct each *each)
     int64_t begin_ns = clock_mono_ns();
     bool goes_on = each->work(each->context, item);
     bool is_slow = clock_mono_ns() - begin_ns > SLOW_NS;
-    pthread_mutex_lock(&each->mutex);
+    LOCK_SCOPE(&each->mutex);
     each->has_stopped = each->has_stopped || !goes_on;
     each->running--;
     each->width += !is_slow && each->width < WIDTH_MOST ? 1 : 0;
     each->width -= is_slow && each->width > WIDTH_LEAST ? 1 : 0;
-    pthread_mutex_unlock(&each->mutex);
     return true;
 }
 
@@ -160,7 +158,7 @@ enum fs_status step_each_row(struct step_ctx *ctx, const struct step_rows *rows,
                             .mutex = PTHREAD_MUTEX_INITIALIZER,
                             .failed = SIZE_MAX};
     if (each.items == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     count = 0;
     for (struct json_list list = json_list(rows->rows, ""); json_list_object(&list);) {

@@ -30,30 +30,28 @@ bool step_is_peer_alive(struct json_span peer)
     return active_ns > 0 && active_ns < (uint64_t)ALIVE_NS;
 }
 
-static enum fs_status prove(void *context, struct api_share share, struct api_reply *reply,
+static enum fs_status prove(void *context, struct api_share, struct api_reply *reply,
                             struct err *err)
 {
     struct step_ctx *ctx = context;
     const struct plan_step *proof = ctx->proof;
     struct api_right right = ctx->right;
-    struct strbuf config, body;
-    (void)share;
     enum step_check checked = step_query_stream(ctx, proof->stream, reply);
     struct json_span found = step_info_of(reply).config.raw;
     if (checked != STEP_CHECK_YES || found.length == 0) {
         return err_set(err, checked == STEP_CHECK_NO_RESPONSE ? ST_TIMEOUT : ST_REFUSED,
                        "cannot read the config of %s: %.300s", proof->stream, ctx->text);
     }
-    strbuf_init(&config, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(config);
+    TEXT_BUF(body);
     strbuf_put_bytes(&config, found.text, found.length);
     const struct plan_value value = {"config", config.text};
-    enum fs_status status = plan_fill(proof->body, &value, 1, NULL, 0, &body, err);
+    TRY(plan_fill(proof->body, &value, 1, NULL, 0, &body, err));
     const struct api_request request = {
         .region = proof->region, .subject = proof->subject, .body = body.text};
     right.step = proof->id;
-    status = status == ST_OK ? api_change(ctx->api, &right, &request, reply, err) : status;
-    if (status == ST_OK && reply->outcome != OUTCOME_OK) {
+    TRY(api_change(ctx->api, &right, &request, reply, err));
+    if (reply->outcome != OUTCOME_OK) {
         reply->is_unsent = true; /* the request after the proof is not sent */
         reply->outcome = OUTCOME_REFUSED;
         (void)err_set(err, ST_REFUSED, "%s", reply->text);
@@ -62,9 +60,7 @@ static enum fs_status prove(void *context, struct api_share share, struct api_re
             "the meta group did not acknowledge the quorum check, so nothing was sent: %.300s",
             err != NULL ? err->text : "");
     }
-    strbuf_destroy(&config);
-    strbuf_destroy(&body);
-    return status;
+    return ST_OK;
 }
 
 /* The lock's bucket is in the account of the first login, whichever account the step is in. A

@@ -102,11 +102,11 @@ const char *step_own_value(const struct step_ctx *ctx, const char *name)
 
 enum fs_status step_keep(struct step_ctx *ctx, const char *name, const char *json, struct err *err)
 {
-    enum fs_status status = journal_value(ctx->right.journal, ctx->step->id, name, json, err);
-    if (status == ST_OK && !step_values_add(ctx->values, ctx->step, name, json)) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+    TRY(journal_value(ctx->right.journal, ctx->step->id, name, json, err));
+    if (!step_values_add(ctx->values, ctx->step, name, json)) {
+        return err_no_memory(err);
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status step_fill(struct step_ctx *ctx, struct strbuf *out, struct err *err)
@@ -126,5 +126,5 @@ enum fs_status step_fill(struct step_ctx *ctx, struct strbuf *out, struct err *e
 enum fs_status step_fill_later(struct step_ctx *ctx, struct strbuf *out, struct err *err)
 {
     strbuf_put(out, ctx->step->body);
-    return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return strbuf_check(out, err);
 }

@@ -37,10 +37,7 @@ static enum fs_status take_batch(struct bulk *bulk, const struct consumer_skip *
     for (bool is_over = false; status == ST_OK && !is_over && *taken < batch;) {
         struct nats_event *part = NULL;
         struct ack_subject ack;
-        status = bulk_take(bulk, QUIET_NS, &part, err);
-        if (status != ST_OK) {
-            break;
-        }
+        TRY(bulk_take(bulk, QUIET_NS, &part, err));
         is_over = !ack_subject_read(part->reply, &ack);
         if (!is_over && is_of(skip, &ack)) {
             (*taken)++;
@@ -57,27 +54,24 @@ enum fs_status consumer_skip(struct api *api, const struct api_right *right,
                              const struct consumer_skip *skip, struct err *err)
 {
     const char *subject = JS_SUBJECT(JS_CONSUMER_NEXT, skip->stream, skip->consumer);
-    struct bulk *bulk = NULL;
+    AUTO(bulk_close_at) struct bulk *bulk = NULL;
     uint64_t most = skip->max_batch > 0 && skip->max_batch < BATCH ? skip->max_batch : BATCH;
     int64_t begin_ns = clock_mono_ns(), contact_ns = begin_ns;
-    enum fs_status status = bulk_open_reader(api, skip->region, &bulk, err);
-    for (uint64_t left = skip->count; status == ST_OK && left > 0;) {
+    TRY(bulk_open_reader(api, skip->region, &bulk, err));
+    for (uint64_t left = skip->count; left > 0;) {
         uint64_t batch = left < most ? left : most, taken = 0;
         const char *body =
             JSON_BODY(JSON_UINT("batch", batch), JSON_INT("expires", CONSUMER_SKIP_EXPIRES_NS));
-        status = api_check_request(right, subject, body, err);
-        status =
-            status == ST_OK ? bulk_pull(bulk, skip->stream, skip->consumer, body, err) : status;
-        status = status == ST_OK ? take_batch(bulk, skip, batch, &taken, err) : status;
+        TRY(api_check_request(right, subject, body, err));
+        TRY(bulk_pull(bulk, skip->stream, skip->consumer, body, err));
+        TRY(take_batch(bulk, skip, batch, &taken, err));
         left -= taken;
         int64_t now_ns = clock_mono_ns();
         contact_ns = taken > 0 ? now_ns : contact_ns;
-        if (status == ST_OK && left > 0 &&
-            (now_ns - contact_ns > QUIET_NS || now_ns - begin_ns > MOST_NS)) {
-            status = err_set(err, ST_TIMEOUT,
-                             "%" PRIu64 " of the consumer's old messages were not delivered", left);
+        if (left > 0 && (now_ns - contact_ns > QUIET_NS || now_ns - begin_ns > MOST_NS)) {
+            return err_set(err, ST_TIMEOUT,
+                           "%" PRIu64 " of the consumer's old messages were not delivered", left);
         }
     }
-    bulk_close(bulk);
-    return status;
+    return ST_OK;
 }

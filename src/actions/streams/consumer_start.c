@@ -38,7 +38,7 @@ uint64_t consumer_start_skips(const struct consumer_start *start, struct start_c
 static enum fs_status find_before(struct api *api, const struct consumer_start *start,
                                   int64_t at_ns, uint64_t *out, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = ST_OK;
     *out = 0;
     for (uint64_t high = start->delivered_seq; *out < high && status == ST_OK;) {
@@ -52,7 +52,6 @@ static enum fs_status find_before(struct api *api, const struct consumer_start *
         }
         status = status == ST_END ? ST_OK : status;
     }
-    api_reply_end(&reply);
     return status;
 }
 
@@ -68,7 +67,7 @@ static enum fs_status count(struct api *api, const struct consumer_start *start,
                                        .last = start->delivered_seq,
                                        .is_bare = true,
                                        .filters_of = start->config};
-    struct stream_reader *reader = NULL;
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message;
     *out = (struct start_counts){0};
     *last = after;
@@ -87,7 +86,6 @@ static enum fs_status count(struct api *api, const struct consumer_start *start,
             break;
         }
     }
-    stream_reader_close(reader);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -95,22 +93,18 @@ enum fs_status consumer_start_find(struct api *api, const struct consumer_start 
                                    uint64_t *floor, struct err *err)
 {
     struct start_counts counts = {0};
-    enum fs_status status = ST_OK;
     uint64_t after = 0, last = 0;
     /* The first message of the policy `last` may be of any age. */
     for (int64_t back_ns = SKEW_NS;; back_ns *= WIDENING) {
         bool is_whole = start->may_be_older || back_ns > start->created_ns / WIDENING;
         after = 0;
         if (!is_whole) {
-            status = find_before(api, start, start->created_ns - back_ns, &after, err);
+            TRY(find_before(api, start, start->created_ns - back_ns, &after, err));
         }
-        status =
-            status == ST_OK ? count(api, start, after, UINT64_MAX, &counts, &last, err) : status;
-        if (status != ST_OK || after == 0 || !starts_at_last(start) || counts.long_before > 0) {
+        TRY(count(api, start, after, UINT64_MAX, &counts, &last, err));
+        if (after == 0 || !starts_at_last(start) || counts.long_before > 0) {
             break;
         }
     }
-    return status == ST_OK
-               ? count(api, start, after, consumer_start_skips(start, counts), &counts, floor, err)
-               : status;
+    return count(api, start, after, consumer_start_skips(start, counts), &counts, floor, err);
 }

@@ -135,8 +135,7 @@ void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, stru
     const struct seq_set *jobs = &position->given_up;
     const uint64_t head[] = {22, 2, 0, ack_floor_of(position), 0, position->floor, 0, jobs->total};
     uint64_t deliveries = json_u64(config, "max_deliver");
-    struct strbuf state;
-    strbuf_init(&state, alloc_heap());
+    TEXT_BUF(state);
     for (size_t i = 0; i < ARRAY_COUNT(head); i++) {
         put_varint(&state, head[i]);
     }
@@ -150,17 +149,14 @@ void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, stru
     put_consumer_file(snapshot, name, "meta.sum", "", 0); /* only has to exist */
     put_consumer_file(snapshot, name, "o.dat", state.text, state.length);
     snapshot->has_failed = snapshot->has_failed || state.has_failed;
-    strbuf_destroy(&state);
 }
 
 void empty_snapshot_finish(struct strbuf *snapshot, const char *stream, const char *created)
 {
-    struct strbuf config;
-    strbuf_init(&config, alloc_heap());
+    TEXT_BUF(config);
     JSON_PUT(&config, JSON_TEXT("name", stream), JSON_RAW("Created", created));
     put_entry(snapshot, '0', "meta.inf", config.text, config.length);
     snapshot->has_failed = snapshot->has_failed || config.has_failed;
-    strbuf_destroy(&config);
 }
 
 /* ---- the archive of 2.15 ---- */
@@ -195,8 +191,7 @@ void empty_archive_add_consumer(struct strbuf *snapshot, const char *name, struc
     const struct seq_set *jobs = &position->given_up;
     uint64_t deliveries = json_u64(config, "max_deliver");
     char path[PATH_BYTES], key[NUMBER_TEXT_BYTES];
-    struct strbuf content;
-    strbuf_init(&content, alloc_heap());
+    TEXT_BUF(content);
     (void)snprintf(path, sizeof(path), "consumers/%s", name);
     struct json_out out = json_out_object(&content);
     json_raw_span(&out, "config", config);
@@ -217,7 +212,6 @@ void empty_archive_add_consumer(struct strbuf *snapshot, const char *name, struc
     json_close(&out, '}');
     put_archive_entry(snapshot, path, json_span_buf(&content));
     snapshot->has_failed = snapshot->has_failed || content.has_failed;
-    strbuf_destroy(&content);
 }
 
 void empty_archive_finish(struct strbuf *snapshot)
@@ -233,14 +227,13 @@ static enum fs_status send_chunk(struct bulk *bulk, const struct api_right *righ
                                  struct err *err)
 {
     for (struct wait wait = wait_begin(WAIT_CHUNK_SUBJECT);;) {
-        struct nats_event *ack = NULL;
-        enum fs_status status = bulk_send(bulk, right, subject, bytes, length, err);
-        status = status == ST_OK ? bulk_take(bulk, CHUNK_WAIT_NS, &ack, err) : status;
-        bool is_stored = status == ST_OK && ack->length == 0 && ack->status < 400;
-        bool is_early = status == ST_OK && ack->status == NATS_STATUS_NO_RESPONDERS;
-        free(ack);
-        if (status != ST_OK || is_stored) {
-            return status;
+        AUTO_FREE struct nats_event *ack = NULL;
+        TRY(bulk_send(bulk, right, subject, bytes, length, err));
+        TRY(bulk_take(bulk, CHUNK_WAIT_NS, &ack, err));
+        bool is_stored = ack->length == 0 && ack->status < 400;
+        bool is_early = ack->status == NATS_STATUS_NO_RESPONDERS;
+        if (is_stored) {
+            return ST_OK;
         }
         if (!is_early || !wait_retry(&wait)) {
             return err_set(err, ST_REFUSED, "the server rejected the snapshot");
@@ -261,5 +254,6 @@ enum fs_status empty_snapshot_send(struct api *api, const struct api_right *righ
         status = send_chunk(bulk, right, subject, snapshot->text + at, count, err);
     }
     bulk_close(bulk);
-    return status == ST_OK ? api_change(api, right, &end, reply, err) : status;
+    TRY(status);
+    return api_change(api, right, &end, reply, err);
 }

@@ -13,7 +13,6 @@
 #include "farshore/actions/own_regions.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/util/small_json.h"
 #include "stored_message.h"
@@ -26,7 +25,6 @@ static enum fs_status take_message(const struct api_reply *reply, uint64_t *seq,
                                    struct err *err)
 {
     struct stream_message message;
-    struct strbuf storage;
     if (reply->code == JS_ERR_NO_MESSAGE) {
         return ST_END;
     }
@@ -37,13 +35,12 @@ static enum fs_status take_message(const struct api_reply *reply, uint64_t *seq,
         return err_set(err, reply->is_denied ? ST_REFUSED : ST_TIMEOUT,
                        "cannot read the stream FARSHORE_JOURNAL: %.300s", reply->text);
     }
-    strbuf_init(&storage, alloc_heap());
+    TEXT_BUF(storage);
     bool is_whole = stored_message_decode(json_span_buf(&reply->body), &storage, &message);
     if (is_whole) {
         strbuf_put_bytes(out, message.body, message.length);
         *seq = message.seq;
     }
-    strbuf_destroy(&storage);
     return is_whole ? ST_OK
                     : err_set(err, ST_CORRUPT, "a message of FARSHORE_JOURNAL cannot be decoded");
 }
@@ -52,24 +49,22 @@ static enum fs_status take_message(const struct api_reply *reply, uint64_t *seq,
 static enum fs_status get(struct api *api, const char *region, const char *stream,
                           const char *subject, uint64_t *seq, struct strbuf *out, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = api_route_to(api, region),
         .subject = JS_SUBJECT(JS_MSG_GET, stream),
         .body = JSON_BODY(JSON_IF(*seq > 0, JSON_UINT("seq", *seq)),
                           JSON_TEXT(*seq > 0 ? "next_by_subj" : "last_by_subj", subject)),
         .wait_ns = ANSWER_NS};
-    enum fs_status status = api_read(api, &request, &reply, err);
-    status = status == ST_OK ? take_message(&reply, seq, out, err) : status;
-    api_reply_end(&reply);
-    return status;
+    TRY(api_read(api, &request, &reply, err));
+    return take_message(&reply, seq, out, err);
 }
 
 /* The last message, from any replica. ST_TIMEOUT if none responds. out may be NULL. */
 static enum fs_status get_directly(struct api *api, const char *region, const char *stream,
                                    const char *subject, struct strbuf *out)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = ST_TIMEOUT;
     const struct api_request request = {.region = api_route_to(api, region),
                                         .subject = JS_SUBJECT(JS_DIRECT_GET, stream, subject),
@@ -79,11 +74,11 @@ static enum fs_status get_directly(struct api *api, const char *region, const ch
     } else if (reply.status == NOT_FOUND) {
         status = ST_END;
     }
-    if (status == ST_OK && out != NULL) {
+    TRY(status);
+    if (out != NULL) {
         strbuf_put_bytes(out, reply.body.text, reply.body.length);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 /* Read the last message from a connected region's copy, whose name is then in `copy`. Otherwise as get_directly(). */
@@ -159,8 +154,7 @@ enum fs_status journal_stream_newest(struct api *api, const char **region, const
     const struct own_regions regions = own_regions_responding(api, *region);
     enum fs_status status = ST_TIMEOUT;
     struct err why = {0};
-    struct strbuf last;
-    strbuf_init(&last, alloc_heap());
+    TEXT_BUF(last);
     for (size_t i = 0; i < regions.count; i++) {
         strbuf_reset(&last);
         err_reset(&why);
@@ -177,6 +171,5 @@ enum fs_status journal_stream_newest(struct api *api, const char **region, const
             out->has_failed = out->has_failed || last.has_failed;
         }
     }
-    strbuf_destroy(&last);
     return status == ST_OK || status == ST_END ? status : err_set(err, status, "%s", why.text);
 }

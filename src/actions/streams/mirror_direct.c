@@ -46,10 +46,9 @@ static struct stream_info read_info(const struct mirror_direct_wait *options, co
 static uint64_t read_backlog(const struct mirror_direct_wait *options,
                              const struct stream_info *mirror)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct stream_info origin = read_info(options, options->origin, &reply);
     uint64_t last = origin.state.last_seq, copied = mirror->state.last_seq;
-    api_reply_end(&reply);
     return !origin.has_state ? mirror->mirror.lag : last > copied ? last - copied : 0;
 }
 
@@ -96,7 +95,7 @@ static bool find_end(const struct mirror_direct_wait *options, const struct stre
 enum mirror_direct_end mirror_direct_await(const struct mirror_direct_wait *options)
 {
     enum mirror_direct_end end = MIRROR_DIRECT_BEHIND;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct round round = {0};
     uint64_t copied = 0;
     for (struct wait wait = wait_begin(WAIT_MIRROR_DIRECT); !wait_is_over(&wait);
@@ -114,6 +113,5 @@ enum mirror_direct_end mirror_direct_await(const struct mirror_direct_wait *opti
             break;
         }
     }
-    api_reply_end(&reply);
     return end;
 }

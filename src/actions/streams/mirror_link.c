@@ -11,7 +11,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/stream_ref.h"
@@ -32,7 +31,7 @@ struct link {
 static struct link read_link(struct api *api, const char *region, const char *mirror,
                              bool is_settled)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct link link = {.is_current = true};
     const struct api_request request = {.region = region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, mirror)};
@@ -52,32 +51,27 @@ static struct link read_link(struct api *api, const char *region, const char *mi
             (void)json_get_text(info.config.mirror.name, "", link.origin, sizeof(link.origin));
         }
     }
-    api_reply_end(&reply);
     return link;
 }
 
 /* Has the origin's owner deleted it since the mirror was created, and perhaps created it again? */
 static bool is_origin_gone(struct api *api, const char *region, const struct link *link)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, link->origin)};
-    bool is_gone = link->origin[0] != '\0' && api_read(api, &request, &reply, NULL) == ST_OK &&
-                   (reply.code == JS_ERR_NO_STREAM ||
-                    stream_info_of(json_span_buf(&reply.body)).created_ns > link->created_ns);
-    api_reply_end(&reply);
-    return is_gone;
+    return link->origin[0] != '\0' && api_read(api, &request, &reply, NULL) == ST_OK &&
+           (reply.code == JS_ERR_NO_STREAM ||
+            stream_info_of(json_span_buf(&reply.body)).created_ns > link->created_ns);
 }
 
 static enum fs_status step_down(struct api *api, const struct api_right *right, const char *region,
                                 const char *mirror, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = region,
                                         .subject = JS_SUBJECT(JS_STREAM_STEPDOWN, mirror)};
-    enum fs_status status = api_change(api, right, &request, &reply, err);
-    api_reply_end(&reply);
-    return status;
+    return api_change(api, right, &request, &reply, err);
 }
 
 enum fs_status mirror_link_restore(struct api *api, const struct api_right *right,
@@ -104,10 +98,7 @@ enum fs_status mirror_link_restore(struct api *api, const struct api_right *righ
             if (patience_ns == SILENT_NS && is_origin_gone(api, region, &link)) {
                 return ST_OK;
             }
-            enum fs_status status = step_down(api, right, region, mirror, err);
-            if (status != ST_OK) {
-                return status;
-            }
+            TRY(step_down(api, right, region, mirror, err));
             elected_ns = 0;
             patience_ns = SILENT_NS;
         }

@@ -12,7 +12,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/health/view_subjects.h"
 #include "farshore/core/util/small_json.h"
@@ -32,7 +31,7 @@ static struct move_side query_info(struct api *api, const char *region, const ch
                                    struct strbuf texts[2])
 {
     char cluster[STREAM_NAME_BYTES] = "";
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct move_side side = {.presence = MOVE_SILENT};
     const struct api_request request = {
         .region = region, .subject = JS_SUBJECT(JS_STREAM_INFO, stream), .wait_ns = ANSWER_NS};
@@ -48,7 +47,6 @@ static struct move_side query_info(struct api *api, const char *region, const ch
         side = (struct move_side){info.config.is_fenced ? MOVE_FENCED : MOVE_PRESENT, texts[0].text,
                                   texts[1].text};
     }
-    api_reply_end(&reply);
     return side;
 }
 
@@ -56,9 +54,8 @@ static struct move_side query_info(struct api *api, const char *region, const ch
 static enum move_presence query_fence(struct api *api, const char *region, const char *stream)
 {
     char subject[NATS_SUBJECT_BYTES];
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(body);
     (void)subject_parking_of(stream, subject);
     JSON_PUT(&body, JSON_TEXT("subject", subject));
     const struct api_request request = {
@@ -68,8 +65,6 @@ static enum move_presence query_fence(struct api *api, const char *region, const
     enum move_presence presence = is_read ? MOVE_PRESENT : MOVE_SILENT;
     presence =
         json_lists_text(json_span_buf(&reply.body), "streams", stream) ? MOVE_FENCED : presence;
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
     return presence;
 }
 

@@ -9,6 +9,7 @@
 #include <stdlib.h>
 
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 
 struct move_claim {
     struct move_claim *next;
@@ -28,9 +29,8 @@ void move_space_end(struct move_space *space)
         return;
     }
     while (space->claims != NULL) {
-        struct move_claim *claim = space->claims;
+        AUTO_FREE struct move_claim *claim = space->claims;
         space->claims = claim->next;
-        free(claim);
     }
     pthread_mutex_destroy(&space->mutex);
 }
@@ -65,10 +65,8 @@ bool move_space_may_grow(struct move_space *space)
     if (space == NULL) {
         return false;
     }
-    pthread_mutex_lock(&space->mutex);
-    bool may_grow = space->streams > space->waiting;
-    pthread_mutex_unlock(&space->mutex);
-    return may_grow;
+    LOCK_SCOPE(&space->mutex);
+    return space->streams > space->waiting;
 }
 
 uint64_t move_space_mark(struct move_space *space)
@@ -76,10 +74,8 @@ uint64_t move_space_mark(struct move_space *space)
     if (space == NULL) {
         return 0;
     }
-    pthread_mutex_lock(&space->mutex);
-    uint64_t mark = space->releases;
-    pthread_mutex_unlock(&space->mutex);
-    return mark;
+    LOCK_SCOPE(&space->mutex);
+    return space->releases;
 }
 
 /* False if the bytes do not fit. */
@@ -103,7 +99,7 @@ bool move_space_claim(struct move_space *space, uint64_t mark, const struct move
     if (space == NULL) {
         return fits;
     }
-    pthread_mutex_lock(&space->mutex);
+    LOCK_SCOPE(&space->mutex);
     for (const struct move_claim *claim = space->claims; fits && claim != NULL;
          claim = claim->next) {
         const struct move_need *other = &claim->need;
@@ -119,7 +115,6 @@ bool move_space_claim(struct move_space *space, uint64_t mark, const struct move
         **out = (struct move_claim){space->claims, *need, UINT64_MAX};
         space->claims = *out;
     }
-    pthread_mutex_unlock(&space->mutex);
     return *out != NULL;
 }
 

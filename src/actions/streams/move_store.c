@@ -55,19 +55,18 @@ static enum fs_status put_moves(struct api *api, const char *region, struct json
                        "a newer farshore has stored the records of unfinished moves");
     }
     strbuf_put_bytes(out, moves.length > 0 ? moves.text : "", moves.length);
-    enum fs_status status = read_parts(api, region, value, out, err);
+    TRY(read_parts(api, region, value, out, err));
     moves = json_span(out->text + before, out->length - before);
-    if (status == ST_OK && (json_type(moves, "") != JSON_ARRAY || !json_is_valid(moves))) {
-        status = err_set(err, ST_CORRUPT, "the last message on " SUBJECT " is malformed");
+    if (json_type(moves, "") != JSON_ARRAY || !json_is_valid(moves)) {
+        return err_set(err, ST_CORRUPT, "the last message on " SUBJECT " is malformed");
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status move_store_read(struct api *api, const char *region, struct strbuf *out,
                                struct err *err)
 {
-    struct strbuf value;
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(value);
     enum fs_status status = journal_stream_newest(api, &region, SUBJECT, &value, err);
     if (status == ST_END) {
         strbuf_put(out, "[]");
@@ -75,8 +74,7 @@ enum fs_status move_store_read(struct api *api, const char *region, struct strbu
     } else if (status == ST_OK) {
         status = put_moves(api, region, json_span_buf(&value), out, err);
     }
-    strbuf_destroy(&value);
-    return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : status;
+    return out->has_failed ? err_no_memory(err) : status;
 }
 
 struct writer {
@@ -90,13 +88,13 @@ struct writer {
 static enum fs_status publish(const struct writer *writer, const char *subject,
                               const struct strbuf *body, uint64_t *seq, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = api_route_to(writer->api, writer->region),
                                         .subject = subject,
                                         .body = body->text,
                                         .wait_ns = ANSWER_NS};
     enum fs_status status = body->has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                ? err_no_memory(err)
                                 : api_publish(writer->api, writer->permit, &request, &reply, err);
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         status = err_set(err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,
@@ -105,16 +103,14 @@ static enum fs_status publish(const struct writer *writer, const char *subject,
     if (seq != NULL) {
         *seq = json_u64(json_span_buf(&reply.body), "seq");
     }
-    api_reply_end(&reply);
     return status;
 }
 
 static enum fs_status write_parts(const struct writer *writer, struct json_span moves,
                                   struct json_out *out, struct err *err)
 {
-    struct strbuf part;
     enum fs_status status = ST_OK;
-    strbuf_init(&part, alloc_heap());
+    TEXT_BUF(part);
     json_open(out, "parts", '[');
     for (size_t at = 0; status == ST_OK && at < moves.length; at += PART_BYTES) {
         uint64_t seq = 0;
@@ -125,7 +121,6 @@ static enum fs_status write_parts(const struct writer *writer, struct json_span 
         json_uint(out, NULL, seq);
     }
     json_close(out, ']');
-    strbuf_destroy(&part);
     return status;
 }
 
@@ -162,41 +157,36 @@ static void put_summary(const struct writer *writer, struct json_span moves, str
 static enum fs_status write_copy(const struct writer *writer, struct json_span moves,
                                  struct err *err)
 {
-    struct strbuf value;
-    enum fs_status status = ST_OK;
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(value);
     struct json_out out = json_out_object(&value);
     put_head(writer, &out);
     if (moves.length > PART_BYTES) {
-        status = write_parts(writer, moves, &out, err);
+        TRY(write_parts(writer, moves, &out, err));
     } else {
         json_raw_span(&out, "moves", moves);
     }
     json_close(&out, '}');
-    status = status == ST_OK ? publish(writer, SUBJECT, &value, NULL, err) : status;
+    TRY(publish(writer, SUBJECT, &value, NULL, err));
     strbuf_reset(&value);
     put_summary(writer, moves, &value);
     /* The summary only feeds the UNFINISHED alarm, and an older login may not write its key. */
-    for (int i = 0; status == ST_OK && i < 3; i++) {
+    for (int i = 0; i < 3; i++) {
         if (publish(writer, shared_subject(SHARED_KEY_MOVES), &value, NULL, NULL) != ST_TIMEOUT) {
             break;
         }
     }
-    strbuf_destroy(&value);
-    return status;
+    return ST_OK;
 }
 
 /* Later than the newest copy, even if the clock of its writer was ahead. */
 static int64_t next_time(struct api *api)
 {
-    struct strbuf value;
     const char *region = NULL;
     int64_t now_ns = clock_wall_ns(), last_ns = 0;
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(value);
     if (journal_stream_newest(api, &region, SUBJECT, &value, NULL) == ST_OK) {
         (void)json_get_time(json_span_buf(&value), "at", &last_ns);
     }
-    strbuf_destroy(&value);
     return last_ns < now_ns - NS_PER_MS || last_ns > INT64_MAX - NS_PER_MS ? now_ns
                                                                            : last_ns + NS_PER_MS;
 }

@@ -10,7 +10,6 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/small_json.h"
 #include "stream_reader.h"
 
@@ -26,14 +25,14 @@ static enum fs_status add_id(struct object_ids *ids, const char *id, struct err 
         size_t capacity = 2 * ids->capacity + 64;
         char **rows = (char **)reallocarray((void *)ids->rows, capacity, sizeof(*rows));
         if (rows == NULL) {
-            return err_set(err, ST_NO_MEMORY, "out of memory");
+            return err_no_memory(err);
         }
         ids->rows = rows;
         ids->capacity = capacity;
     }
     ids->rows[ids->count] = strdup(id);
     if (ids->rows[ids->count] == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     ids->count++;
     return ST_OK;
@@ -84,35 +83,34 @@ static enum fs_status request(const struct object_store *store, const struct api
                               struct err *err)
 {
     const char *subject = JS_SUBJECT(prefix, store->stream);
-    struct strbuf text;
+    AUTO(strbuf_destroy) struct strbuf text = {0};
     put_body(store, body, &text);
     const struct api_request message = {
         .region = store->region, .subject = subject, .body = text.text};
-    enum fs_status status = text.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                            : right != NULL ? api_change(store->api, right, &message, reply, err)
-                                            : api_read(store->api, &message, reply, err);
-    strbuf_destroy(&text);
-    if (status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != JS_ERR_NO_MESSAGE) {
-        status = err_set(err, reply->is_denied ? ST_REFUSED : ST_TIMEOUT, "%.200s: %.250s", subject,
-                         reply->text);
+    TRY(strbuf_check(&text, err));
+    TRY(right != NULL ? api_change(store->api, right, &message, reply, err)
+                      : api_read(store->api, &message, reply, err));
+    if (reply->outcome != OUTCOME_OK && reply->code != JS_ERR_NO_MESSAGE) {
+        TRY(err_set(err, reply->is_denied ? ST_REFUSED : ST_TIMEOUT, "%.200s: %.250s", subject,
+                    reply->text));
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status find_last(const struct object_store *store, const char *kind,
                                 const char *token, uint64_t *seq, int64_t *at_ns, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct body body = {.key = "last_by_subj", .kind = kind, .token = token};
     enum fs_status status = request(store, NULL, JS_MSG_GET, &body, &reply, err);
     *seq = json_u64(json_span_buf(&reply.body), "message.seq");
-    if (status == ST_OK && reply.outcome == OUTCOME_OK &&
+    TRY(status);
+    if (reply.outcome == OUTCOME_OK &&
         (*seq == 0 || !json_get_time(json_span_buf(&reply.body), "message.time", at_ns))) {
-        status = err_set(err, ST_REFUSED, "%.255s returned a message without a sequence or a time",
-                         store->stream);
+        return err_set(err, ST_REFUSED, "%.255s returned a message without a sequence or a time",
+                       store->stream);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 enum fs_status object_find_chunk(const struct object_store *store, const char *id, uint64_t *seq,
@@ -132,18 +130,17 @@ enum fs_status object_purge_chunks(const struct object_store *store, const struc
                                    const char *id, uint64_t last_seq, uint64_t *purged,
                                    struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct body body = {"filter", "C", id, "seq", last_seq > 0 ? last_seq + 1 : 0};
     enum fs_status status = request(store, right, JS_STREAM_PURGE, &body, &reply, err);
     *purged += json_u64(json_span_buf(&reply.body), "purged");
-    api_reply_end(&reply);
     return status;
 }
 
 enum fs_status object_purge_name(const struct object_store *store, const struct api_right *right,
                                  const struct object_name *name, uint64_t *purged, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct body body = {"filter", "M", name->token, "seq", name->seq + 1};
     enum fs_status status = request(store, right, JS_STREAM_PURGE, &body, &reply, err);
     *purged += json_u64(json_span_buf(&reply.body), "purged");
@@ -152,7 +149,6 @@ enum fs_status object_purge_name(const struct object_store *store, const struct 
         err_reset(err);
         status = ST_OK;
     }
-    api_reply_end(&reply);
     return status;
 }
 
@@ -180,7 +176,7 @@ static enum fs_status add_name(const struct stream_message *message, const char 
         size_t capacity = 2 * out->name_capacity + 64;
         struct object_name *names = reallocarray(out->names, capacity, sizeof(*names));
         if (names == NULL) {
-            return err_set(err, ST_NO_MEMORY, "out of memory");
+            return err_no_memory(err);
         }
         out->names = names;
         out->name_capacity = capacity;
@@ -192,8 +188,7 @@ static enum fs_status add_name(const struct stream_message *message, const char 
         .seq = message->seq,
         .copied_seq = copied,
         .is_deleted = json_is_true(json_span(message->body, message->length), "deleted")};
-    return name->token != NULL && name->id != NULL ? ST_OK
-                                                   : err_set(err, ST_NO_MEMORY, "out of memory");
+    return name->token != NULL && name->id != NULL ? ST_OK : err_no_memory(err);
 }
 
 static int compare_by_id(const void *a, const void *b)
@@ -255,20 +250,18 @@ static enum fs_status take_page(struct json_span page, size_t prefix_length, uin
 enum fs_status object_list_chunks(const struct object_store *store, struct object_ids *out,
                                   struct err *err)
 {
-    struct api_reply page = {0};
+    API_REPLY(page);
     struct body body = {"subjects_filter", "C", "*", "offset", 0};
     size_t prefix_length = strlen("$O..C.") + strlen(store->bucket);
-    enum fs_status status = ST_OK;
-    for (bool is_last = false; status == ST_OK && !is_last;) {
+    for (bool is_last = false; !is_last;) {
         uint64_t first = body.number;
-        status = request(store, NULL, JS_STREAM_INFO, &body, &page, err);
+        TRY(request(store, NULL, JS_STREAM_INFO, &body, &page, err));
         struct json_span info = json_span_buf(&page.body);
-        status = status == ST_OK ? take_page(info, prefix_length, &body.number, out, err) : status;
+        TRY(take_page(info, prefix_length, &body.number, out, err));
         is_last = body.number == first || body.number >= json_u64(info, "total");
     }
-    api_reply_end(&page);
     sort_ids(out);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status take_metadata(const struct object_store *store,
@@ -285,8 +278,8 @@ static enum fs_status take_metadata(const struct object_store *store,
         return ST_OK;
     }
     size_t prefix_length = strnlen(message->subject, strlen("$O..M.") + strlen(store->bucket));
-    enum fs_status status = add_name(message, message->subject + prefix_length, id, out, err);
-    return status != ST_OK || json_is_true(object, "deleted") ? status : add_id(&out->ids, id, err);
+    TRY(add_name(message, message->subject + prefix_length, id, out, err));
+    return json_is_true(object, "deleted") ? ST_OK : add_id(&out->ids, id, err);
 }
 
 enum fs_status object_read_metadata(const struct object_store *store, struct object_metadata *out,
@@ -294,7 +287,7 @@ enum fs_status object_read_metadata(const struct object_store *store, struct obj
 {
     struct stream_reader *reader = NULL;
     struct stream_message message;
-    struct strbuf filter;
+    AUTO(strbuf_destroy) struct strbuf filter = {0};
     int64_t at_ns = 0;
     put_body(store, &(struct body){.key = "filter_subject", .kind = "M", .token = ">"}, &filter);
     /* Metadata that is rewritten meanwhile leaves the range, and may still refer to the same chunks. */
@@ -304,7 +297,7 @@ enum fs_status object_read_metadata(const struct object_store *store, struct obj
                                  .catches_up = true,
                                  .filters_of = json_span_buf(&filter)};
     enum fs_status status = filter.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                ? err_no_memory(err)
                                 : find_last(store, "M", ">", &range.last, &at_ns, err);
     if (status == ST_OK && range.last >= range.first) {
         status = stream_reader_open(&reader, store->api, &range, err);
@@ -314,7 +307,6 @@ enum fs_status object_read_metadata(const struct object_store *store, struct obj
         out->read_seq = status == ST_END ? range.last : out->read_seq;
         stream_reader_close(reader);
     }
-    strbuf_destroy(&filter);
     sort_ids(&out->ids);
     if (status == ST_END && out->name_count > 0) {
         find_old_names(out);
@@ -339,13 +331,13 @@ enum fs_status object_purge_old_names(const struct object_store *store,
                                       struct object_metadata *metadata, size_t most,
                                       uint64_t *purged, struct err *err)
 {
-    enum fs_status status = object_read_metadata(store, metadata, err);
-    for (size_t i = 0; status == ST_OK && i < metadata->old_count && i < most; i++) {
+    TRY(object_read_metadata(store, metadata, err));
+    for (size_t i = 0; i < metadata->old_count && i < most; i++) {
         /* The purge ends at the sequence that was read, so an object that a client has since stored
          * under this name stays. The renamed object keeps its last name and its chunks. */
-        status = object_purge_name(store, right, &metadata->names[i], purged, err);
+        TRY(object_purge_name(store, right, &metadata->names[i], purged, err));
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- what a reconcile's copies have replaced ---- */
@@ -372,9 +364,9 @@ static enum fs_status purge_replicated(const struct object_store *store,
 {
     uint64_t seq = 0;
     int64_t at_ns = 0;
-    enum fs_status status = object_find_chunk(store, id, &seq, &at_ns, err);
-    if (status != ST_OK || seq == 0 || seq >= live_seq) {
-        return status;
+    TRY(object_find_chunk(store, id, &seq, &at_ns, err));
+    if (seq == 0 || seq >= live_seq) {
+        return ST_OK;
     }
     *count += right == NULL ? 1 : 0;
     return right != NULL ? object_purge_chunks(store, right, id, seq, count, err) : ST_OK;
@@ -386,31 +378,32 @@ enum fs_status object_purge_replaced(const struct object_store *store,
                                      struct object_metadata *metadata, uint64_t *count,
                                      struct err *err)
 {
-    struct object_ids ended = {0};
-    struct object_metadata left = {0};
-    enum fs_status status = ST_OK;
+    AUTO(object_ids_end) struct object_ids ended = {0};
+    AUTO(object_metadata_end) struct object_metadata left = {0};
     if (metadata->name_count == 0) {
         return ST_OK;
     }
     qsort(metadata->names, metadata->name_count, sizeof(*metadata->names), compare_by_token);
-    for (size_t i = 0; status == ST_OK && i < metadata->name_count; i++) {
+    for (size_t i = 0; i < metadata->name_count; i++) {
         const struct object_name *name = &metadata->names[i];
         if (is_replaced(metadata, i) || (name->is_deleted && name->copied_seq > 0)) {
-            status = add_id(&ended, name->id, err);
+            TRY(add_id(&ended, name->id, err));
         }
-        if (status == ST_OK && is_replaced(metadata, i)) {
+        if (is_replaced(metadata, i)) {
             *count += right == NULL ? 1 : 0;
-            status = right != NULL ? object_purge_name(store, right, name, count, err) : ST_OK;
+            if (right != NULL) {
+                TRY(object_purge_name(store, right, name, count, err));
+            }
         }
     }
     /* Another name, or the copy itself, may still refer to the chunks. */
-    status = status == ST_OK && ended.count > 0 ? object_read_metadata(store, &left, err) : status;
-    for (size_t i = 0; status == ST_OK && i < ended.count; i++) {
+    if (ended.count > 0) {
+        TRY(object_read_metadata(store, &left, err));
+    }
+    for (size_t i = 0; i < ended.count; i++) {
         if (!object_ids_have(&left.ids, ended.rows[i])) {
-            status = purge_replicated(store, right, ended.rows[i], metadata->live_seq, count, err);
+            TRY(purge_replicated(store, right, ended.rows[i], metadata->live_seq, count, err));
         }
     }
-    object_metadata_end(&left);
-    object_ids_end(&ended);
-    return status;
+    return ST_OK;
 }

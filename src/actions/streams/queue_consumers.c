@@ -11,7 +11,6 @@
 
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/util/small_json.h"
@@ -50,16 +49,16 @@ static enum fs_status query(struct queue_ctx *ctx, const char *prefix, const cha
 {
     const struct api_request request = {
         .region = ctx->region, .subject = JS_SUBJECT(prefix, ctx->queue), .body = body};
-    enum fs_status status = api_read(ctx->api, &request, reply, ctx->err);
-    return status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != JS_ERR_NO_STREAM
+    TRY(api_read(ctx->api, &request, reply, ctx->err));
+    return reply->outcome != OUTCOME_OK && reply->code != JS_ERR_NO_STREAM
                ? fail(ctx, reply, "query the origin")
-               : status;
+               : ST_OK;
 }
 
 static enum fs_status list_own(struct queue_ctx *ctx)
 {
     char name[STREAM_NAME_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = ST_OK;
     for (uint64_t offset = 0, total = 1; status == ST_OK && offset < total;) {
         uint64_t before = offset;
@@ -76,7 +75,6 @@ static enum fs_status list_own(struct queue_ctx *ctx)
         }
         total = offset > before ? json_u64(json_span_buf(&reply.body), "total") : 0;
     }
-    api_reply_end(&reply);
     return status;
 }
 
@@ -84,7 +82,7 @@ static enum fs_status list_own(struct queue_ctx *ctx)
 static enum fs_status change(struct queue_ctx *ctx, const char *prefix, const char *consumer,
                              const char *body, const char *what)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = ctx->region, .subject = JS_SUBJECT(prefix, ctx->queue, consumer), .body = body};
     struct wait wait = wait_begin(WAIT_MIRROR_CREATE);
@@ -95,9 +93,8 @@ static enum fs_status change(struct queue_ctx *ctx, const char *prefix, const ch
         is_done = reply.outcome == OUTCOME_OK || (body == NULL && reply.code == JS_ERR_NO_CONSUMER);
     } while (status == ST_OK && !is_done && !reply.is_denied &&
              (reply.code == 0 || reply.code == JS_ERR_NO_META_LEADER) && wait_retry(&wait));
-    status = status == ST_OK && !is_done ? fail(ctx, &reply, what) : status;
-    api_reply_end(&reply);
-    return status;
+    TRY(status);
+    return !is_done ? fail(ctx, &reply, what) : ST_OK;
 }
 
 static enum fs_status delete_window(struct queue_ctx *ctx)
@@ -110,25 +107,30 @@ static enum fs_status delete_window(struct queue_ctx *ctx)
 /* The window comes first, so that it keeps the jobs that are finished before the hold is parked. */
 static enum fs_status create(struct queue_ctx *ctx, bool needs_hold, int64_t jobs)
 {
-    struct strbuf window, hold;
-    strbuf_init(&window, alloc_heap());
-    strbuf_init(&hold, alloc_heap());
+    TEXT_BUF(window);
+    TEXT_BUF(hold);
     queue_put_window_request(ctx->queue, ctx->copy, jobs, &window);
     queue_put_hold_request(ctx->queue, &hold);
-    enum fs_status status = window.has_failed || hold.has_failed
-                                ? err_set(ctx->err, ST_NO_MEMORY, "out of memory")
-                                : change(ctx, JS_DURABLE_CREATE, ctx->window, window.text,
-                                         "create its mirror's consumer");
-    if (status == ST_OK && needs_hold && !ctx->has_hold) {
-        const char *parked = JSON_BODY(JSON_UINT("seq", queue_hold_seq((struct hold_position){0})));
-        status = change(ctx, JS_DURABLE_CREATE, QUEUE_HOLD, hold.text, "create " QUEUE_HOLD);
-        status = status == ST_OK
-                     ? change(ctx, JS_CONSUMER_RESET, QUEUE_HOLD, parked, "reset " QUEUE_HOLD)
-                     : status;
+    if (window.has_failed || hold.has_failed) {
+        return err_no_memory(ctx->err);
     }
-    strbuf_destroy(&hold);
-    strbuf_destroy(&window);
-    return status;
+    TRY(change(ctx, JS_DURABLE_CREATE, ctx->window, window.text, "create its mirror's consumer"));
+    if (needs_hold && !ctx->has_hold) {
+        const char *parked = JSON_BODY(JSON_UINT("seq", queue_hold_seq((struct hold_position){0})));
+        TRY(change(ctx, JS_DURABLE_CREATE, QUEUE_HOLD, hold.text, "create " QUEUE_HOLD));
+        TRY(change(ctx, JS_CONSUMER_RESET, QUEUE_HOLD, parked, "reset " QUEUE_HOLD));
+    }
+    return ST_OK;
+}
+
+static enum fs_status replace_window(struct json_span config, struct strbuf *out,
+                                     struct queue_ctx *ctx, const struct stream_info *info,
+                                     const struct queue_flow *flow, struct err *err)
+{
+    TRY(queue_put_window(config, out, err));
+    TRY(list_own(ctx));
+    TRY(delete_window(ctx));
+    return create(ctx, info->config.is_queue, queue_window_for(&info->config, *flow));
 }
 
 enum fs_status queue_consumers_prepare(struct api *api, const struct api_right *right,
@@ -142,12 +144,7 @@ enum fs_status queue_consumers_prepare(struct api *api, const struct api_right *
     if (status == ST_OK && queue_takes_window(&info.config)) {
         const struct queue_flow flow =
             queue_flow_of_queue(&info.config, info.state.last_seq, info.created_ns, info.last_ns);
-        status = queue_put_window(config, out, err);
-        status = status == ST_OK ? list_own(&ctx) : status;
-        status = status == ST_OK ? delete_window(&ctx) : status;
-        status = status == ST_OK
-                     ? create(&ctx, info.config.is_queue, queue_window_for(&info.config, flow))
-                     : status;
+        status = replace_window(config, out, &ctx, &info, &flow, err);
         if (status == ST_REFUSED && out->length > start) {
             (void)queue_consumers_remove(api, right, region, json_span_text(out->text + start),
                                          NULL);
@@ -156,8 +153,16 @@ enum fs_status queue_consumers_prepare(struct api *api, const struct api_right *
         strbuf_put_bytes(out, config.text, config.length);
     }
     api_reply_end(&ctx.info);
-    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                              : status;
+    TRY(status);
+    return strbuf_check(out, err);
+}
+
+static enum fs_status repair_window(int64_t jobs, struct queue_ctx *ctx)
+{
+    TRY(query(ctx, JS_STREAM_INFO, NULL, &ctx->info));
+    bool is_queue = stream_info_of(json_span_buf(&ctx->info.body)).config.is_queue;
+    TRY(list_own(ctx));
+    return create(ctx, is_queue, jobs);
 }
 
 enum fs_status queue_consumers_repair(struct api *api, const struct api_right *right,
@@ -165,10 +170,7 @@ enum fs_status queue_consumers_repair(struct api *api, const struct api_right *r
                                       struct err *err)
 {
     struct queue_ctx ctx = begin(api, right, region, config, err);
-    enum fs_status status = query(&ctx, JS_STREAM_INFO, NULL, &ctx.info);
-    bool is_queue = stream_info_of(json_span_buf(&ctx.info.body)).config.is_queue;
-    status = status == ST_OK ? list_own(&ctx) : status;
-    status = status == ST_OK ? create(&ctx, is_queue, jobs) : status;
+    enum fs_status status = repair_window(jobs, &ctx);
     api_reply_end(&ctx.info);
     return status;
 }
@@ -180,9 +182,9 @@ enum fs_status queue_consumers_remove(struct api *api, const struct api_right *r
         return ST_OK;
     }
     struct queue_ctx ctx = begin(api, right, region, config, err);
-    enum fs_status status = list_own(&ctx);
-    status = status == ST_OK ? delete_window(&ctx) : status;
-    return status == ST_OK && ctx.has_hold && !ctx.has_other_window
+    TRY(list_own(&ctx));
+    TRY(delete_window(&ctx));
+    return ctx.has_hold && !ctx.has_other_window
                ? change(&ctx, JS_CONSUMER_DELETE, QUEUE_HOLD, NULL, "delete " QUEUE_HOLD)
-               : status;
+               : ST_OK;
 }

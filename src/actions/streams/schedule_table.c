@@ -15,6 +15,7 @@
 #include "farshore/base/hash.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/wide.h"
 
@@ -176,7 +177,7 @@ bool schedule_table_add(struct schedule_table *table, const struct stream_messag
     const char *scheduler = stream_message_header(
         message, stream_message_header(message, NEXT) != NULL ? SCHEDULER : SCHEDULE_MADE_UP);
     bool has_memory = true;
-    pthread_mutex_lock(&table->mutex);
+    LOCK_SCOPE(&table->mutex);
     if (stream_message_header(message, SCHEDULE_HEADER) != NULL) {
         struct schedule *row = take_row(table, message->subject);
         has_memory = row != NULL;
@@ -195,7 +196,6 @@ bool schedule_table_add(struct schedule_table *table, const struct stream_messag
             close_row(table, row, row->ended_seq > 0);
         }
     }
-    pthread_mutex_unlock(&table->mutex);
     return has_memory;
 }
 
@@ -207,17 +207,16 @@ static bool needs_more(const struct schedule_table *table)
 enum fs_status schedule_table_read(struct schedule_table *table, struct api *api,
                                    const struct stream_range *range, struct err *err)
 {
-    struct stream_reader *reader = NULL;
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message;
     enum fs_status status =
         needs_more(table) ? stream_reader_open(&reader, api, range, err) : ST_END;
     while (status == ST_OK && needs_more(table) &&
            (status = stream_reader_next(reader, &message, err)) == ST_OK) {
         if (!schedule_table_add(table, &message)) {
-            status = err_set(err, ST_NO_MEMORY, "out of memory");
+            status = err_no_memory(err);
         }
     }
-    stream_reader_close(reader);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -285,7 +284,7 @@ enum fs_status schedule_table_of_successor(uint64_t replicated_seq, struct json_
     }
     *out = schedule_table_new(false);
     if (*out == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     (*out)->is_whole = false;
     (*out)->replicated_seq = replicated_seq;

@@ -96,9 +96,7 @@ static void pass_over(struct snapshot_content *content, const uint8_t *bytes, si
 static enum fs_status take_files(struct snapshot_content *content, const uint8_t *bytes,
                                  size_t length, struct err *err)
 {
-    enum fs_status status = ST_OK;
-    for (size_t at = 0;
-         status == ST_OK && at < length && !content->is_over && !content->is_natsarc;) {
+    for (size_t at = 0; at < length && !content->is_over && !content->is_natsarc;) {
         size_t count = length - at;
         if (content->left > 0) {
             count = count < content->left ? count : (size_t)content->left;
@@ -108,11 +106,13 @@ static enum fs_status take_files(struct snapshot_content *content, const uint8_t
             count = count < lacking ? count : lacking;
             memcpy(content->file + content->file_count, bytes + at, count);
             content->file_count += count;
-            status = content->file_count == TAR_BLOCK ? begin_file(content, err) : ST_OK;
+            if (content->file_count == TAR_BLOCK) {
+                TRY(begin_file(content, err));
+            }
         }
         at += count;
     }
-    return status;
+    return ST_OK;
 }
 
 static bool reserve(uint8_t **bytes, size_t *room, size_t length)
@@ -163,8 +163,7 @@ static enum fs_status take_frame(struct snapshot_content *content, struct err *e
 enum fs_status snapshot_content_put(struct snapshot_content *content, const char *bytes,
                                     size_t length, struct err *err)
 {
-    enum fs_status status = ST_OK;
-    for (size_t at = 0; status == ST_OK && at < length;) {
+    for (size_t at = 0; at < length;) {
         if (content->head_count < FRAME_HEAD) {
             content->head[content->head_count++] = (uint8_t)bytes[at++];
             content->frame_length = (size_t)content->head[1] | (size_t)content->head[2] << 8 |
@@ -181,9 +180,11 @@ enum fs_status snapshot_content_put(struct snapshot_content *content, const char
         memcpy(content->frame + content->frame_count, bytes + at, count);
         content->frame_count += count;
         at += count;
-        status = content->frame_count == content->frame_length ? take_frame(content, err) : ST_OK;
+        if (content->frame_count == content->frame_length) {
+            TRY(take_frame(content, err));
+        }
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status snapshot_content_end(const struct snapshot_content *content, struct err *err)

@@ -80,24 +80,17 @@ enum fs_status snapshot_file_make(struct snapshot_file **out, const char *path, 
     if (!dir_make(folder)) {
         return err_set_errno(err, ST_IO, errno, "%s", folder);
     }
-    enum fs_status status = check_room(folder, room_bytes, err);
-    if (status != ST_OK) {
-        return status;
-    }
-    struct snapshot_file *file = file_new(path);
+    TRY(check_room(folder, room_bytes, err));
+    AUTO(snapshot_file_close_at) struct snapshot_file *file = file_new(path);
     if (file == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     if (strlen(path) + strlen(".part") >= FILE_PATH_BYTES) {
-        status = err_set(err, ST_INVALID, "%s: the path is too long", path);
+        return err_set(err, ST_INVALID, "%s: the path is too long", path);
     } else if (!file_draft_open(&file->draft, path, ".part")) {
-        status = err_set_errno(err, ST_IO, errno, "%s", file->draft.temp_path);
+        return err_set_errno(err, ST_IO, errno, "%s", file->draft.temp_path);
     }
-    if (status != ST_OK) {
-        snapshot_file_close(file);
-        return status;
-    }
-    *out = file;
+    *out = TAKE(file);
     return ST_OK;
 }
 
@@ -128,10 +121,7 @@ static enum fs_status end_hash(struct snapshot_file *file, char out[SNAPSHOT_HAS
 enum fs_status snapshot_file_keep(struct snapshot_file *file, char hash[SNAPSHOT_HASH_BYTES],
                                   int64_t *bytes, struct err *err)
 {
-    enum fs_status status = end_hash(file, hash, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(end_hash(file, hash, err));
     if (!file_draft_commit(&file->draft, FILE_SYNC_NAME)) {
         return err_set_errno(err, ST_IO, errno, "%s",
                              file->draft.is_pending ? file->draft.temp_path : file->path);
@@ -148,7 +138,7 @@ enum fs_status snapshot_file_open(struct snapshot_file **out, const char *path, 
 {
     struct snapshot_file *file = file_new(path);
     if (file == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     file->fd = open(path, O_RDONLY | O_CLOEXEC);
     if (file->fd < 0) {
@@ -177,9 +167,9 @@ enum fs_status snapshot_file_get(struct snapshot_file *file, char *out, size_t m
 enum fs_status snapshot_file_check(struct snapshot_file *file, const char *hash, struct err *err)
 {
     char found[SNAPSHOT_HASH_BYTES];
-    enum fs_status status = end_hash(file, found, err);
-    return status != ST_OK || strcmp(found, hash) == 0
-               ? status
+    TRY(end_hash(file, found, err));
+    return strcmp(found, hash) == 0
+               ? ST_OK
                : err_set(err, ST_CORRUPT, "the snapshot %s is damaged: its checksum does not match",
                          file->path);
 }

@@ -11,7 +11,6 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/stream_ref.h"
@@ -46,10 +45,7 @@ enum fs_status stored_message_match(struct api *api, const char *region, const c
                                         .subject = JS_SUBJECT(JS_MSG_GET, stream),
                                         .body = body,
                                         .wait_ns = ANSWER_NS};
-    enum fs_status status = api_read(api, &request, reply, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(api_read(api, &request, reply, err));
     if (reply->outcome == OUTCOME_REFUSED && reply->code == JS_ERR_NO_MESSAGE) {
         return ST_END;
     }
@@ -100,7 +96,6 @@ bool stored_message_decode(struct json_span reply, struct strbuf *storage,
 {
     struct json_span message = json_get(reply, "message");
     char subject[SUBJECT_BYTES];
-    struct strbuf block;
     *out = (struct stream_message){.seq = json_u64(message, "seq")};
     if (!json_get_text(message, "subject", subject, sizeof(subject)) ||
         !stream_name_is_intact(subject) || !json_get_time(message, "time", &out->at_ns)) {
@@ -109,10 +104,9 @@ bool stored_message_decode(struct json_span reply, struct strbuf *storage,
     strbuf_reset(storage);
     strbuf_put_bytes(storage, subject, strlen(subject) + 1);
     size_t headers_at = storage->length;
-    strbuf_init(&block, storage->alloc);
+    TEXT_BUF_IN(block, storage->alloc);
     bool is_whole = put_base64(json_get(message, "hdrs"), &block) && !block.has_failed &&
                     put_headers(&block, storage);
-    strbuf_destroy(&block);
     size_t body_at = storage->length;
     if (!is_whole || !put_base64(json_get(message, "data"), storage) || storage->has_failed) {
         return false;
@@ -129,13 +123,12 @@ enum fs_status stored_message_fetch(struct api *api, const char *region, const c
                                     uint64_t from, struct strbuf *storage,
                                     struct stream_message *out, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stored_message found;
-    enum fs_status status = stored_message_query(api, region, stream, from, &reply, &found, err);
-    if (status == ST_OK && !stored_message_decode(json_span_buf(&reply.body), storage, out)) {
-        status = err_set(err, ST_CORRUPT, "message %" PRIu64 " of %s cannot be decoded", found.seq,
-                         stream);
+    TRY(stored_message_query(api, region, stream, from, &reply, &found, err));
+    if (!stored_message_decode(json_span_buf(&reply.body), storage, out)) {
+        return err_set(err, ST_CORRUPT, "message %" PRIu64 " of %s cannot be decoded", found.seq,
+                       stream);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }

@@ -28,7 +28,6 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
@@ -134,14 +133,10 @@ static enum fs_status send_create(const struct stream_reader *reader,
                                   const struct reader_limits *limits, struct api_reply *reply,
                                   struct err *err)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     put_config(&body, range, limits);
-    enum fs_status status = body.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : send_request(reader, JS_CONSUMER_CREATE, body.text, reply, err);
-    strbuf_destroy(&body);
-    return status;
+    TRY(strbuf_check(&body, err));
+    return send_request(reader, JS_CONSUMER_CREATE, body.text, reply, err);
 }
 
 /* After a refusal with this code, take the limit from the stream's config. A tiered account may
@@ -151,7 +146,7 @@ static bool fit_limits(const struct stream_reader *reader, int64_t code,
                        struct reader_limits *limits)
 {
     const struct reader_limits before = *limits;
-    struct api_reply info = {0};
+    API_REPLY(info);
     bool is_limited = code == JS_ERR_NO_TIER || code == JS_ERR_CONSUMER_REPLICAS ||
                       code == JS_ERR_INACTIVE_THRESHOLD || code == JS_ERR_MAX_CONSUMERS;
     if (is_limited && send_request(reader, JS_STREAM_INFO, NULL, &info, NULL) == ST_OK) {
@@ -164,7 +159,6 @@ static bool fit_limits(const struct stream_reader *reader, int64_t code,
             limits->replicas = (int64_t)config.num_replicas;
         }
     }
-    api_reply_end(&info);
     return limits->replicas > before.replicas || limits->inactive_ns < before.inactive_ns ||
            limits->is_closed != before.is_closed;
 }
@@ -174,24 +168,22 @@ static enum fs_status create_consumer(struct stream_reader *reader,
 {
     struct reader_limits limits = {
         .replicas = 1, .inactive_ns = INACTIVE_NS, .is_closed = range->is_closed};
-    struct api_reply reply = {0};
-    enum fs_status status = send_create(reader, range, &limits, &reply, err);
-    while (status == ST_OK && reply.outcome == OUTCOME_REFUSED &&
-           fit_limits(reader, reply.code, &limits)) {
-        status = send_create(reader, range, &limits, &reply, err);
+    API_REPLY(reply);
+    TRY(send_create(reader, range, &limits, &reply, err));
+    while (reply.outcome == OUTCOME_REFUSED && fit_limits(reader, reply.code, &limits)) {
+        TRY(send_create(reader, range, &limits, &reply, err));
     }
-    if (status == ST_OK && reply.code == JS_ERR_MAX_CONSUMERS && reader->bulk != NULL &&
+    if (reply.code == JS_ERR_MAX_CONSUMERS && reader->bulk != NULL &&
         range->filters_of.length == 0) {
         reader->is_queue = true; /* slower, but it needs no consumer */
-    } else if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        status = err_set(err, reply.outcome == OUTCOME_UNKNOWN ? ST_TIMEOUT : ST_REFUSED,
-                         "%s cannot be read: %.300s", range->stream, reply.text);
-    } else if (status == ST_OK && !take_consumer(reader, range, &reply)) {
-        status = err_set(err, ST_CORRUPT, "%s: the server returned a consumer without a name",
-                         range->stream);
+    } else if (reply.outcome != OUTCOME_OK) {
+        TRY(err_set(err, reply.outcome == OUTCOME_UNKNOWN ? ST_TIMEOUT : ST_REFUSED,
+                    "%s cannot be read: %.300s", range->stream, reply.text));
+    } else if (!take_consumer(reader, range, &reply)) {
+        return err_set(err, ST_CORRUPT, "%s: the server returned a consumer without a name",
+                       range->stream);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 /* The consumer would expire by itself, but counts against the stream's limit until then. The delete
@@ -199,13 +191,12 @@ static enum fs_status create_consumer(struct stream_reader *reader,
  * missing. */
 static void drop_consumer(struct stream_reader *reader)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = reader->region,
         .subject = JS_SUBJECT(JS_CONSUMER_DELETE, reader->stream, reader->name),
         .wait_ns = DELETE_NS};
     (void)api_send(reader->api, &request, &reply, NULL);
-    api_reply_end(&reply);
 }
 
 static struct stream_reader *new_reader(struct api *api, const struct stream_range *range)
@@ -238,30 +229,27 @@ static struct stream_reader *new_reader(struct api *api, const struct stream_ran
 enum fs_status stream_reader_open(struct stream_reader **out, struct api *api,
                                   const struct stream_range *range, struct err *err)
 {
-    struct stream_reader *reader = new_reader(api, range);
-    enum fs_status status = reader == NULL ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
-    if (status == ST_OK && range->first <= range->last && !range->is_queue) {
+    AUTO(stream_reader_close_at) struct stream_reader *reader = new_reader(api, range);
+    if (reader == NULL) {
+        return err_no_memory(err);
+    }
+    if (range->first <= range->last && !range->is_queue) {
         bool is_small = range->is_bare || (range->bytes > 0 && range->bytes <= STREAM_SMALL_BYTES);
-        status = (is_small ? bulk_open_reader : bulk_open_large_reader)(api, range->region,
-                                                                        &reader->bulk, err);
-        status = status == ST_OK ? create_consumer(reader, range, err) : status;
+        TRY((is_small ? bulk_open_reader : bulk_open_large_reader)(api, range->region,
+                                                                   &reader->bulk, err));
+        TRY(create_consumer(reader, range, err));
     }
-    if (status != ST_OK) {
-        stream_reader_close(reader);
-        return status;
-    }
-    *out = reader;
+    *out = TAKE(reader);
     return ST_OK;
 }
 
 enum fs_status stream_reader_count(struct api *api, const struct stream_range *range, uint64_t *out,
                                    struct err *err)
 {
-    struct stream_reader *reader = new_reader(api, range);
-    enum fs_status status = reader == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                           : create_consumer(reader, range, err);
+    AUTO(stream_reader_close_at) struct stream_reader *reader = new_reader(api, range);
+    enum fs_status status =
+        reader == NULL ? err_no_memory(err) : create_consumer(reader, range, err);
     *out = reader != NULL && status == ST_OK ? reader->pending : 0;
-    stream_reader_close(reader);
     return status;
 }
 
@@ -348,10 +336,9 @@ static bool is_end_of(const struct stream_reader *reader, struct json_span filte
 {
     uint64_t next = reader->seq >= reader->first ? reader->seq + 1 : reader->first;
     struct stored_message message;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = stored_message_match(reader->api, reader->region, reader->stream, next,
                                                  filter, &reply, &message, NULL);
-    api_reply_end(&reply);
     return status == ST_END || (status == ST_OK && message.seq > reader->last);
 }
 
@@ -426,12 +413,13 @@ static enum fs_status fetch_next(struct stream_reader *reader, struct stream_mes
                                  struct err *err)
 {
     uint64_t next = reader->seq >= reader->first ? reader->seq + 1 : reader->first;
-    enum fs_status status = next > reader->last
-                                ? ST_END
-                                : stored_message_fetch(reader->api, reader->region, reader->stream,
-                                                       next, &reader->fetched, out, err);
-    reader->seq = status == ST_OK ? out->seq : reader->seq;
-    return status == ST_OK && out->seq > reader->last ? ST_END : status;
+    if (next > reader->last) {
+        return ST_END;
+    }
+    TRY(stored_message_fetch(reader->api, reader->region, reader->stream, next, &reader->fetched,
+                             out, err));
+    reader->seq = out->seq;
+    return out->seq > reader->last ? ST_END : ST_OK;
 }
 
 enum fs_status stream_reader_next(struct stream_reader *reader, struct stream_message *out,
@@ -459,7 +447,9 @@ enum fs_status stream_reader_next(struct stream_reader *reader, struct stream_me
             }
         }
         status = pull(reader, err);
-        status = status == ST_OK ? bulk_take(reader->bulk, QUIET_NS, &reader->part, err) : status;
+        if (status == ST_OK) {
+            status = bulk_take(reader->bulk, QUIET_NS, &reader->part, err);
+        }
         if (status == ST_TIMEOUT) {
             status = take_silence(reader, err);
         } else if (status == ST_OK && ack_subject_read(reader->part->reply, &ack)) {

@@ -122,8 +122,7 @@ static void keep_info(struct watched *row, const struct stream_info *info)
     int64_t lacking = info->config.discards_new ? wide_least(lag, wide_signed(origin.messages)) : 0;
     int64_t lacking_bytes =
         wide_scale(wide_signed(origin.bytes), lacking, wide_signed(origin.messages));
-    struct strbuf brief;
-    strbuf_init(&brief, alloc_heap());
+    TEXT_BUF(brief);
     JSON_PUT(
         &brief, JSON_SPAN("config", info->config.raw), JSON_SPAN("cluster", info->cluster.raw),
         JSON_NESTED("state",
@@ -131,7 +130,6 @@ static void keep_info(struct watched *row, const struct stream_info *info)
                     JSON_INT("bytes", wide_add(wide_signed(info->state.bytes), lacking_bytes))));
     free(row->info);
     row->info = brief.has_failed ? NULL : strdup(brief.text);
-    strbuf_destroy(&brief);
 }
 
 static enum fs_status take_comparison(struct watched *row, struct err *err)
@@ -153,7 +151,7 @@ static enum fs_status take_comparison(struct watched *row, struct err *err)
     keep_info(row, &info);
     bool is_logged = removal_log_update(&row->log, &scan->excess, row->removed.known_seq,
                                         info.config.deny_delete, clock_wall_ns());
-    return is_logged && row->info != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+    return is_logged && row->info != NULL ? ST_OK : err_no_memory(err);
 }
 
 static void compare(const struct eraser_turn *turn, struct watched *row)
@@ -197,9 +195,8 @@ static bool is_comparison_due(const struct eraser *eraser, const struct watched 
 
 /* ---- erasing ---- */
 
-static bool can_be_chosen(const struct eraser *eraser, const struct watched *row)
+static bool can_be_chosen(const struct eraser *, const struct watched *row)
 {
-    (void)eraser;
     return is_available(row) && row->is_compared;
 }
 
@@ -243,9 +240,8 @@ static void select_sequences(const struct eraser_turn *turn, struct watched *row
     }
 }
 
-static bool is_selected(const struct eraser *eraser, const struct watched *row)
+static bool is_selected(const struct eraser *, const struct watched *row)
 {
-    (void)eraser;
     return row->chosen.count > 0 && row->problem.status == ST_OK;
 }
 

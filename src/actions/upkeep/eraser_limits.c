@@ -238,16 +238,14 @@ static void choose(struct limits *limits, struct watched **rows, struct removal_
 void eraser_choose(struct eraser *eraser, struct watched **rows, size_t count)
 {
     struct limits limits = {.eraser = eraser};
-    struct removal_source *sources = count > 0 ? calloc(count, sizeof(*sources)) : NULL;
+    AUTO_FREE struct removal_source *sources = count > 0 ? calloc(count, sizeof(*sources)) : NULL;
     if (sources != NULL) {
         choose(&limits, rows, sources, count);
     }
     while (limits.first != NULL) {
-        struct limit *limit = limits.first;
+        AUTO_FREE struct limit *limit = limits.first;
         limits.first = limit->next;
-        free(limit);
     }
     api_reply_end(&limits.servers);
     api_reply_end(&limits.account);
-    free(sources);
 }

@@ -41,7 +41,7 @@ enum fs_status eraser_begin_journal(struct journal **out, const char *folder,
                                     const struct journal_head *head, const struct plan_step *step,
                                     struct err *err)
 {
-    struct dirent **entries = NULL;
+    AUTO_FREE struct dirent **entries = NULL;
     int count = scandir(folder, &entries, is_journal, alphasort);
     for (int i = 0; i < count; i++) {
         if (count - i >= JOURNALS_MOST) {
@@ -49,7 +49,6 @@ enum fs_status eraser_begin_journal(struct journal **out, const char *folder,
         }
         free(entries[i]);
     }
-    free((void *)entries);
     return journal_begin(out, folder, head, step, 1, err);
 }
 
@@ -88,7 +87,7 @@ static enum fs_status write_entry(struct eraser *eraser, const char *name, struc
                                   struct err *err)
 {
     enum fs_status status = entry->has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                ? err_no_memory(err)
                                 : journal_value(eraser->journal, STEP, name, entry->text, err);
     eraser->journal_entries++;
     strbuf_destroy(entry);
@@ -103,9 +102,8 @@ enum fs_status eraser_journal_choice(struct eraser *eraser, const struct watched
         (eraser->journal_entries >= ENTRIES_MOST || journal_error(eraser->journal) != NULL)) {
         eraser_end_journal(eraser);
     }
-    enum fs_status status = eraser->journal == NULL ? open_journal(eraser, err) : ST_OK;
-    if (status != ST_OK) {
-        return status;
+    if (eraser->journal == NULL) {
+        TRY(open_journal(eraser, err));
     }
     struct strbuf entry;
     strbuf_init(&entry, alloc_heap());
@@ -138,10 +136,9 @@ void eraser_journal_result(struct eraser *eraser, const struct watched *row)
 
 /* ---- the stored times ---- */
 
-static bool take_stored(void *context, const char *old, size_t old_bytes, struct strbuf *out)
+static bool take_stored(void *context, const char *old, size_t old_bytes, struct strbuf *)
 {
     struct eraser *eraser = context;
-    (void)out;
     for (struct json_list list = json_list(json_span(old, old_bytes), "mirrors");
          json_list_object(&list);) {
         char account[ACCOUNT_BYTES], name[STREAM_NAME_BYTES];
@@ -195,11 +192,9 @@ static void put_stored(const struct eraser *eraser, struct strbuf *text)
     json_close(&out, '}');
 }
 
-static bool replace_stored(void *context, const char *old, size_t old_bytes, struct strbuf *out)
+static bool replace_stored(void *context, const char *, size_t, struct strbuf *out)
 {
     const struct strbuf *text = context;
-    (void)old;
-    (void)old_bytes;
     strbuf_put(out, text->text);
     return true;
 }
@@ -212,13 +207,12 @@ static int compare_rows(const void *a, const void *b)
 
 void eraser_save(struct eraser *eraser)
 {
-    struct strbuf text;
     if (!eraser->is_loaded || eraser->count == 0 || clock_mono_ns() < eraser->next_save_ns ||
         atomic_load(eraser->turn->is_paused)) {
         return;
     }
     qsort((void *)eraser->rows, eraser->count, sizeof(struct watched *), compare_rows);
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     put_stored(eraser, &text);
     uint64_t hash = hash_text(HASH_SEED, text.text);
     struct shared_value value = value_of(eraser);
@@ -229,5 +223,4 @@ void eraser_save(struct eraser *eraser)
         eraser->next_save_ns =
             clock_mono_ns() + wide_least(eraser->turn->keep_ns / SAVE_PART, SAVE_MOST_NS);
     }
-    strbuf_destroy(&text);
 }

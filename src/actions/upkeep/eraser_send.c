@@ -183,7 +183,7 @@ static void purge_subjects(struct sender *sender)
     uint64_t in_origin = json_u64(json_span_buf(&scan->origin_info.body), "state.num_subjects");
     uint64_t in_mirror = json_u64(json_span_buf(&scan->mirror_info.body), "state.num_subjects");
     struct subjects subjects = {.sender = sender};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     if (in_origin <= SUBJECTS_MOST && in_mirror > 1 &&
         sender->row->chosen.ranges[0].first < sender->row->stays_seq &&
         query_subjects(sender, scan->pair.origin, &reply) &&
@@ -193,7 +193,6 @@ static void purge_subjects(struct sender *sender)
         flush(sender);
     }
     free(subjects.hashes);
-    api_reply_end(&reply);
 }
 
 /* ---- one by one ---- */

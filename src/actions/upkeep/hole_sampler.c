@@ -171,12 +171,11 @@ static uint64_t put_holes(const struct seq_set *excess, uint64_t first_seq, stru
 /* The stream may end in sequences that never had a message, and which no mirror reaches. */
 static uint64_t find_last_needed(const struct copy_scan *scan)
 {
-    struct seq_set held = {0};
+    AUTO(seq_set_end) struct seq_set held = {0};
     uint64_t last = scan->origin.msgs > 0 ? scan->origin.last_seq : 0;
     if (seq_set_read(json_span_buf(&scan->origin_info.body), &held) && held.count > 0) {
         last = held.ranges[held.count - 1].last;
     }
-    seq_set_end(&held);
     uint64_t erased = scan->excess.count > 0 ? scan->excess.ranges[scan->excess.count - 1].last : 0;
     return last > erased ? last : erased;
 }
@@ -196,8 +195,7 @@ static bool take_comparison(const struct eraser_turn *turn, struct sampled *row,
     const struct copy_scan *scan = &removed->scan;
     const struct stream_config config = stream_config_of(copy_config_of(&scan->origin_info));
     const struct copy_state *origin = &scan->origin;
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     struct json_out out = json_out_object(&text);
     JSON_ADD(&out, JSON_TEXT("account", row->mirror.account_key),
              JSON_TEXT("mirror", row->mirror.name),
@@ -224,7 +222,6 @@ static bool take_comparison(const struct eraser_turn *turn, struct sampled *row,
         is_done = row->pending != NULL;
         row->content = is_done ? content : 0;
     }
-    strbuf_destroy(&text);
     return is_done;
 }
 
@@ -254,10 +251,9 @@ static void sample_row(void *context, size_t index)
                                    .account_key = mirror->account_key,
                                    .origin = {mirror->origin_region, mirror->origin},
                                    .mirror = {mirror->region, mirror->name}};
-    struct removed removed = {0};
+    AUTO(removed_end) struct removed removed = {0};
     struct err err = {0};
-    struct strbuf consumers;
-    strbuf_init(&consumers, alloc_heap());
+    TEXT_BUF(consumers);
     bool is_read =
         (!mirror->is_of_queue || api_list_consumers(pair.api, mirror->origin_region, mirror->origin,
                                                     &consumers, NULL, &err) == ST_OK) &&
@@ -277,16 +273,13 @@ static void sample_row(void *context, size_t index)
     row->rests_until_ns =
         clock_mono_ns() + wide_later(wide_least(rest_ns, REST_MOST_NS),
                                      REST_FOR_MIRROR_NS * (int64_t)turn->mirror_count);
-    strbuf_destroy(&consumers);
-    removed_end(&removed);
 }
 
 /* ---- the stored value ---- */
 
-static bool take_stored(void *context, const char *old, size_t old_bytes, struct strbuf *out)
+static bool take_stored(void *context, const char *old, size_t old_bytes, struct strbuf *)
 {
     struct hole_sampler *sampler = context;
-    (void)out;
     drop_rows(sampler);
     for (struct json_list list = json_list(json_span(old, old_bytes), HOLES_SAMPLES);
          json_list_object(&list);) {
@@ -302,12 +295,10 @@ static bool take_stored(void *context, const char *old, size_t old_bytes, struct
     return false;
 }
 
-static bool put_stored(void *context, const char *old, size_t old_bytes, struct strbuf *out)
+static bool put_stored(void *context, const char *, size_t, struct strbuf *out)
 {
     const struct hole_sampler *sampler = context;
     struct json_out json = json_out_object(out);
-    (void)old;
-    (void)old_bytes;
     json_open(&json, HOLES_SAMPLES, '[');
     for (const struct sampled *row = sampler->rows;
          row != NULL && row < sampler->rows + sampler->count; row++) {
@@ -325,8 +316,7 @@ static bool put_stored(void *context, const char *old, size_t old_bytes, struct 
 
 static void save(struct hole_sampler *sampler, struct shared_value value)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     (void)put_stored(sampler, NULL, 0, &text);
     uint64_t hash = hash_text(HASH_SEED, text.text);
     value.make = put_stored;
@@ -334,7 +324,6 @@ static void save(struct hole_sampler *sampler, struct shared_value value)
         sampler->saved_hash = shared_value_change(&value, NULL) == ST_OK ? hash : 0;
         sampler->next_save_ns = clock_mono_ns() + (int64_t)text.length * REST_FOR_BYTE_NS;
     }
-    strbuf_destroy(&text);
 }
 
 void hole_sampler_take_turn(struct hole_sampler *sampler, const struct eraser_turn *turn)

@@ -18,6 +18,7 @@
 #include "actions/steps/promotion/step_snapshot.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/copy_compare.h"
 #include "farshore/core/formats/js_api.h"
@@ -53,8 +54,8 @@ static enum fs_status write_file(const char *folder, const char *name, const str
 {
     char path[FILE_PATH_BYTES];
     struct file_draft draft = {.fd = -1, .dir_fd = -1};
-    enum fs_status status = text->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                             : path_join(path, sizeof(path), folder, name, err);
+    enum fs_status status =
+        text->has_failed ? err_no_memory(err) : path_join(path, sizeof(path), folder, name, err);
     if (status == ST_OK && !(file_draft_open(&draft, path, ".part") &&
                              file_write_all(draft.fd, text->text, text->length) &&
                              file_draft_commit(&draft, FILE_SYNC_NAME))) {
@@ -67,20 +68,15 @@ static enum fs_status write_file(const char *folder, const char *name, const str
 static enum fs_status describe(const char *folder, const char *hash, struct json_span reply,
                                struct err *err)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     STRBUF_PUT(&text, hash, "  " ARCHIVE "\n");
-    enum fs_status status = write_file(folder, CHECKSUM, &text, err);
+    TRY(write_file(folder, CHECKSUM, &text, err));
     strbuf_reset(&text);
     struct json_out json = json_out_object(&text);
-    if (status == ST_OK) {
-        status = orphan_put_saved(json_get(reply, "config"), json_out_key(&json, "config"), err);
-    }
+    TRY(orphan_put_saved(json_get(reply, "config"), json_out_key(&json, "config"), err));
     json_raw_span(&json, "state", json_get(reply, "state"));
     json_close(&json, '}');
-    status = status == ST_OK ? write_file(folder, DESCRIPTION, &text, err) : status;
-    strbuf_destroy(&text);
-    return status;
+    return write_file(folder, DESCRIPTION, &text, err);
 }
 
 /* ST_OK if the servers are sending at least the messages up to last_seq. */
@@ -94,13 +90,13 @@ static enum fs_status request(struct bulk *bulk, const char *region, const char 
                                       .subject = JS_SUBJECT(JS_STREAM_SNAPSHOT, stream),
                                       .body = body,
                                       .wait_ns = REPLY_NS};
-    enum fs_status status = bulk_request(bulk, &asked, reply, err);
-    if (status == ST_OK && reply->outcome != OUTCOME_OK) {
+    TRY(bulk_request(bulk, &asked, reply, err));
+    if (reply->outcome != OUTCOME_OK) {
         return err_set(err, ST_REFUSED, "%s", reply->text);
     }
-    return status == ST_OK && stream_info_of(json_span_buf(&reply->body)).state.last_seq < last_seq
+    return stream_info_of(json_span_buf(&reply->body)).state.last_seq < last_seq
                ? err_set(err, ST_TIMEOUT, "the stream's leader lacks its newest messages")
-               : status;
+               : ST_OK;
 }
 
 static enum fs_status receive(struct api *api, const char *region, const char *stream,
@@ -109,12 +105,11 @@ static enum fs_status receive(struct api *api, const char *region, const char *s
 {
     struct bulk *bulk = NULL;
     uint64_t parts = 0;
-    enum fs_status status = bulk_open(api, region, &bulk, err);
-    if (status != ST_OK) {
-        return status;
+    TRY(bulk_open(api, region, &bulk, err));
+    enum fs_status status = request(bulk, region, stream, last_seq, reply, err);
+    if (status == ST_OK) {
+        status = snapshot_receive(bulk, file, &parts, err);
     }
-    status = request(bulk, region, stream, last_seq, reply, err);
-    status = status == ST_OK ? snapshot_receive(bulk, file, &parts, err) : status;
     if (status != ST_OK && reply->outcome != OUTCOME_REFUSED) {
         bulk_retire_inbox(bulk);
     }
@@ -122,34 +117,36 @@ static enum fs_status receive(struct api *api, const char *region, const char *s
     return status;
 }
 
+static enum fs_status save_archive(struct api *api, const char *region, char path[FILE_PATH_BYTES],
+                                   char stream[STREAM_NAME_BYTES], struct copy_state *state,
+                                   int64_t needed_bytes, struct api_reply *reply, struct err *err)
+{
+    struct snapshot_note note = {0};
+    TRY(path_join(note.path, sizeof(note.path), path, ARCHIVE, err));
+    AUTO(snapshot_file_close_at) struct snapshot_file *file = NULL;
+    TRY(snapshot_file_make(&file, note.path, needed_bytes, err));
+    TRY(receive(api, region, stream, state->last_seq, file, reply, err));
+    TRY(snapshot_file_keep(file, note.hash, &note.bytes, err));
+    TRY(snapshot_verify(&note, err));
+    return describe(path, note.hash, json_span_buf(&reply->body), err);
+}
+
 enum fs_status orphan_snapshots_save(struct api *api, const char *region, const char *folder,
                                      const char *account_key, struct json_span info,
                                      char path[FILE_PATH_BYTES], struct err *err)
 {
     char stream[STREAM_NAME_BYTES];
-    struct snapshot_note note = {0};
-    struct snapshot_file *file = NULL;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct copy_state state;
     const struct stream_info found = stream_info_of(info);
     if (!copy_state_read(info, &state) ||
         !json_get_text(found.config.name, "", stream, sizeof(stream))) {
         return err_set(err, ST_CORRUPT, "STREAM.INFO returned no state");
     }
-    enum fs_status status = make_folder(folder, account_key, stream, state.created_ns, path, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(make_folder(folder, account_key, stream, state.created_ns, path, err));
     int64_t needed_bytes = wide_scale(wide_signed(found.state.bytes), 2, 1);
-    status = path_join(note.path, sizeof(note.path), path, ARCHIVE, err);
-    status = status == ST_OK ? snapshot_file_make(&file, note.path, needed_bytes, err) : status;
-    status =
-        status == ST_OK ? receive(api, region, stream, state.last_seq, file, &reply, err) : status;
-    status = status == ST_OK ? snapshot_file_keep(file, note.hash, &note.bytes, err) : status;
-    snapshot_file_close(file);
-    status = status == ST_OK ? snapshot_verify(&note, err) : status;
-    status = status == ST_OK ? describe(path, note.hash, json_span_buf(&reply.body), err) : status;
-    api_reply_end(&reply);
+    enum fs_status status =
+        save_archive(api, region, path, stream, &state, needed_bytes, &reply, err);
     if (status != ST_OK) {
         (void)rmdir(path); /* unless an earlier snapshot is in it */
     }
@@ -188,7 +185,8 @@ static int64_t measure(const char *account_path, const char *name)
 static void walk_account(const char *folder, const char *account, struct walk *walk)
 {
     char path[FILE_PATH_BYTES];
-    DIR *dir = path_join(path, sizeof(path), folder, account, NULL) == ST_OK ? opendir(path) : NULL;
+    AUTO(closedir_at) DIR *dir =
+        path_join(path, sizeof(path), folder, account, NULL) == ST_OK ? opendir(path) : NULL;
     for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
         struct stat info;
         int64_t bytes = measure(path, entry->d_name);
@@ -203,23 +201,17 @@ static void walk_account(const char *folder, const char *account, struct walk *w
         enum fs_status status =
             dir_remove_tree(path, entry->d_name, walk->status == ST_OK ? walk->err : NULL);
         walk->deleted += status == ST_OK ? 1 : 0;
-        walk->status = walk->status == ST_OK ? status : walk->status;
-    }
-    if (dir != NULL) {
-        (void)closedir(dir);
+        walk->status = status_first(walk->status, status);
     }
 }
 
 static void walk_all(const char *folder, struct walk *walk)
 {
-    DIR *dir = opendir(folder);
+    AUTO(closedir_at) DIR *dir = opendir(folder);
     for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
         if (entry->d_name[0] != '.') {
             walk_account(folder, entry->d_name, walk);
         }
-    }
-    if (dir != NULL) {
-        (void)closedir(dir);
     }
 }
 

@@ -106,7 +106,7 @@ static bool save_copy(struct orphans *self, const struct orphan *orphan, struct 
                                     orphan->region, self->options->snapshots_folder,
                                     orphan->account_key, info_of(copy).raw, path, &err);
     if (status == ST_OK && (copy->snapshot = strdup(path)) == NULL) {
-        status = err_set(&err, ST_NO_MEMORY, "out of memory");
+        status = err_no_memory(&err);
     }
     if (status != ST_OK) {
         orphans_report(self, UPKEEP_FAILED,
@@ -173,46 +173,44 @@ static bool is_moving(const struct orphan *orphan, const struct strbuf moves[2])
 static enum fs_status release_subjects(struct api *api, const struct api_right *right,
                                        const struct orphan *orphan, struct err *err)
 {
-    struct api_reply reply = {0};
-    struct strbuf text;
-    enum fs_status status = ST_OK;
-    strbuf_init(&text, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(text);
     for (struct json_list list = json_list(json_span_text(orphan->reservations), "");
-         status == ST_OK && json_list_string(&list);) {
+         json_list_string(&list);) {
         strbuf_reset(&text);
         JSON_PUT(&text, JSON_SPAN("subject", list.item));
         const struct api_request request = {
             .region = orphan->origin_region, .subject = JS_STREAM_NAMES, .body = text.text};
-        status = api_read(api, &request, &reply, err);
-        if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-            status = err_set(err, ST_TIMEOUT, "STREAM.NAMES: %.400s", reply.text);
-        } else if (status == ST_OK && json_u64(json_span_buf(&reply.body), "total") == 0) {
+        TRY(api_read(api, &request, &reply, err));
+        if (reply.outcome != OUTCOME_OK) {
+            return err_set(err, ST_TIMEOUT, "STREAM.NAMES: %.400s", reply.text);
+        } else if (json_u64(json_span_buf(&reply.body), "total") == 0) {
             strbuf_reset(&text);
             strbuf_printf(&text, "[%.*s]", (int)list.item.length, list.item.text);
             struct pair_change change = {.subjects = json_span_buf(&text),
                                          .reservation = PAIR_RELEASE};
             pair_store_change(api, right, orphan->region, &change, 1);
-            status = change.status == ST_OK ? ST_OK : err_set(err, change.status, "%s", change.why);
+            if (change.status != ST_OK) {
+                TRY(err_set(err, change.status, "%s", change.why));
+            }
         }
     }
-    strbuf_destroy(&text);
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 /* A request without a reply is settled by reading the stream. */
 static enum fs_status read_back(struct api *api, const struct orphan *orphan,
                                 const struct orphan_copy *copy, const char *why, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span info;
     enum fs_status status = upkeep_read(api, orphan->region, copy->name, &reply, &info, err);
     int64_t before_ns = orphan_read_time(info_of(copy).config.raw);
     bool is_done = copy->action == ORPHAN_KEEP
                        ? orphan_read_time(json_get(info, "config")) > before_ns
                        : info.length == 0;
-    api_reply_end(&reply);
-    return status == ST_OK && !is_done ? err_set(err, ST_TIMEOUT, "%s", why) : status;
+    TRY(status);
+    return !is_done ? err_set(err, ST_TIMEOUT, "%s", why) : ST_OK;
 }
 
 /* Why the change may remove the copy's messages. */
@@ -227,31 +225,29 @@ static enum drop_claim claim_of(const struct orphan_copy *copy)
 static enum fs_status change(struct api *api, struct api_right right, const struct orphan *orphan,
                              const struct orphan_copy *copy, struct err *err)
 {
-    struct api_reply reply = {0};
-    struct strbuf text;
+    API_REPLY(reply);
     bool is_kept = copy->action == ORPHAN_KEEP;
-    enum fs_status status = ST_OK;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (is_kept) {
-        status = orphan_put_kept(info_of(copy).raw, &text, err);
+        TRY(orphan_put_kept(info_of(copy).raw, &text, err));
     } else if (copy->snapshot != NULL) {
         /* Journaled before the delete, so that the only copy can be found after a crash. */
         strbuf_put_json(&text, copy->snapshot);
-        status = journal_value(right.journal, right.step, "snapshot_folder", text.text, err);
+        TRY(journal_value(right.journal, right.step, "snapshot_folder", text.text, err));
     }
     right.drop.claim = claim_of(copy);
     const struct api_request request = {
         .region = orphan->region,
         .subject = JS_SUBJECT(is_kept ? JS_STREAM_UPDATE : JS_STREAM_DELETE, copy->name),
         .body = is_kept ? text.text : NULL};
-    status = status == ST_OK ? api_change(api, &right, &request, &reply, err) : status;
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        status = reply.outcome == OUTCOME_UNKNOWN ? read_back(api, orphan, copy, reply.text, err)
-                                                  : err_set(err, ST_REFUSED, "%s", reply.text);
+    TRY(api_change(api, &right, &request, &reply, err));
+    if (reply.outcome != OUTCOME_OK) {
+        if (reply.outcome != OUTCOME_UNKNOWN) {
+            return err_set(err, ST_REFUSED, "%s", reply.text);
+        }
+        TRY(read_back(api, orphan, copy, reply.text, err));
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&text);
-    return status;
+    return ST_OK;
 }
 
 static void act(struct orphans *self, const struct api_right *right, struct orphan *orphan)
@@ -259,7 +255,9 @@ static void act(struct orphans *self, const struct api_right *right, struct orph
     struct api *api = api_in_account(self->upkeep->api, orphan->account_key);
     struct err err = {0};
     enum fs_status status = lock_check_in(right->lock, orphan->origin_region, &err);
-    status = status == ST_OK ? release_subjects(api, right, orphan, &err) : status;
+    if (status == ST_OK) {
+        status = release_subjects(api, right, orphan, &err);
+    }
     for (enum orphan_part part = 0; part < PARTS && status == ST_OK; part++) {
         if (orphan->copies[part].action > ORPHAN_WAIT &&
             (status = change(api, *right, orphan, &orphan->copies[part], &err)) == ST_OK) {

@@ -64,8 +64,7 @@ static enum orphan_action guess(const struct search *search, const struct stream
 static char *find_reservations(const struct search *search)
 {
     struct json_span notes = upkeep_list_find(&search->lists[search->at], PAIR_NOTES);
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     struct json_out json = json_out(&text);
     json_open(&json, NULL, '[');
     for (struct json_list list = json_list(notes, "config.subjects"); json_list_string(&list);) {
@@ -83,9 +82,7 @@ static char *find_reservations(const struct search *search)
         }
     }
     json_close(&json, ']');
-    char *found = text.has_failed ? NULL : strdup(text.text);
-    strbuf_destroy(&text);
-    return found;
+    return text.has_failed ? NULL : strdup(text.text);
 }
 
 static struct orphan *take_row(const struct search *search, const char *origin)
@@ -172,7 +169,7 @@ static void consider(const struct search *search, const struct listed_stream *co
 
 static void read_account_name(struct api *api, struct search *search)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct account_id id;
     const struct api_request request = {.region = search->self->upkeep->lock_region,
                                         .subject = SYS_USER_INFO};
@@ -180,7 +177,6 @@ static void read_account_name(struct api *api, struct search *search)
                     account_read_user_info(reply.body.text, reply.body.length, &id) &&
                     id.name[0] != '\0';
     text_copy(search->name, sizeof(search->name), is_named ? id.name : search->key);
-    api_reply_end(&reply);
 }
 
 /* False if a lock stream is silent, or the account that has the locks does not respond. */
@@ -257,7 +253,7 @@ bool orphans_find(struct orphans *self)
 static enum fs_status read_shared(struct api *api, const struct orphan *orphan,
                                   struct orphan_evidence *evidence, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stored_message message = {0};
     const struct stream_state origin = stream_info_of(evidence->origin).state;
     enum fs_status status = ST_END;
@@ -266,7 +262,6 @@ static enum fs_status read_shared(struct api *api, const struct orphan *orphan,
                                       origin.first_seq, &reply, &message, err);
     }
     evidence->shared_ns = status == ST_OK ? message.at_ns : 0;
-    api_reply_end(&reply);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -276,7 +271,7 @@ enum fs_status orphans_prove(const struct orphans *self, struct orphan *orphan, 
     struct api *api = api_in_account(self->upkeep->api, orphan->account_key);
     struct orphan_evidence evidence = {.keep_ns = self->options->keep_ns};
     struct json_span infos[PARTS] = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = ST_OK;
     for (size_t part = 0; part < PARTS; part++) {
         struct orphan_copy *copy = &orphan->copies[part];
@@ -293,13 +288,11 @@ enum fs_status orphans_prove(const struct orphans *self, struct orphan *orphan, 
     if (stream_config_mirrors(&mirror, orphan->origin)) {
         evidence.copy = infos[PART_MIRROR];
     }
-    status = status == ST_OK ? read_shared(api, orphan, &evidence, err) : status;
-    if (status == ST_OK) {
-        orphan->has_origin = evidence.origin.length > 0;
-        orphan->copies[PART_MIRROR].action = evidence.of_mirror = orphan_judge(&evidence);
-        evidence.copy = infos[PART_TAIL];
-        orphan->copies[PART_TAIL].action = orphan_judge(&evidence);
-    }
-    api_reply_end(&reply);
-    return status;
+    TRY(status);
+    TRY(read_shared(api, orphan, &evidence, err));
+    orphan->has_origin = evidence.origin.length > 0;
+    orphan->copies[PART_MIRROR].action = evidence.of_mirror = orphan_judge(&evidence);
+    evidence.copy = infos[PART_TAIL];
+    orphan->copies[PART_TAIL].action = orphan_judge(&evidence);
+    return ST_OK;
 }

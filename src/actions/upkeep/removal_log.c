@@ -222,7 +222,7 @@ bool removal_choose(struct removal_source *sources, size_t count, int64_t due_ns
     for (size_t i = 0; i < count; i++) {
         most += sources[i].log->count;
     }
-    struct candidate *candidates = reallocarray(NULL, most, sizeof(*candidates));
+    AUTO_FREE struct candidate *candidates = reallocarray(NULL, most, sizeof(*candidates));
     if (candidates == NULL) {
         return false;
     }
@@ -238,7 +238,6 @@ bool removal_choose(struct removal_source *sources, size_t count, int64_t due_ns
     for (size_t i = 0; i < found; i++) {
         take(&candidates[i], due_ns);
     }
-    free(candidates);
     return true;
 }
 

@@ -69,10 +69,7 @@ static enum fs_status find_streams(struct requeue *self, struct err *err)
 {
     const char *const *regions = self->upkeep->regions;
     for (size_t i = 0; i < 2 && regions[i] != NULL; i++) {
-        enum fs_status status = upkeep_list(self->api, regions[i], &self->lists[i], err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(upkeep_list(self->api, regions[i], &self->lists[i], err));
         const struct stream_info info =
             stream_info_of(upkeep_list_find(&self->lists[i], self->options->queue));
         if (info.config.is_queue && !info.config.is_mirror) {
@@ -110,16 +107,15 @@ static bool is_covered(void *context, const char *subject)
 static enum fs_status read_consumers(struct requeue *self, struct err *err)
 {
     char subject[QUEUE_SUBJECT_BYTES];
-    enum fs_status status = api_list_consumers(self->api, self->region, self->options->queue,
-                                               &self->consumers, NULL, err);
-    if (status == ST_OK &&
-        queue_find_uncovered(self->queue_info.config.raw, is_covered, self, subject)) {
+    TRY(api_list_consumers(self->api, self->region, self->options->queue, &self->consumers, NULL,
+                           err));
+    if (queue_find_uncovered(self->queue_info.config.raw, is_covered, self, subject)) {
         return err_set(err, ST_REFUSED,
                        "no consumer of %.150s covers %.150s, so the mirror would take the jobs "
                        "again. Create that consumer first",
                        self->options->queue, subject);
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- the jobs ---- */
@@ -167,11 +163,10 @@ static enum fs_status add_unless_waiting(struct requeue *self, const struct stre
                                          struct err *err)
 {
     if (self->waiting_seq < message->seq) {
-        struct api_reply reply = {0};
+        API_REPLY(reply);
         struct stored_message next;
         enum fs_status status = stored_message_query(self->api, self->region, self->options->queue,
                                                      message->seq, &reply, &next, err);
-        api_reply_end(&reply);
         if (status != ST_OK && status != ST_END) {
             return status;
         }
@@ -183,7 +178,7 @@ static enum fs_status add_unless_waiting(struct requeue *self, const struct stre
     if (self->count == self->capacity) {
         struct job *jobs = reallocarray(self->jobs, 2 * self->capacity + 64, sizeof(*jobs));
         if (jobs == NULL) {
-            return err_set(err, ST_NO_MEMORY, "out of memory");
+            return err_no_memory(err);
         }
         self->jobs = jobs;
         self->capacity = 2 * self->capacity + 64;
@@ -207,10 +202,12 @@ static enum fs_status open_reader(const struct requeue *self, uint64_t first, ui
 
 static enum fs_status find_jobs(struct requeue *self, struct err *err)
 {
-    struct stream_reader *reader = NULL;
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message;
     enum fs_status status = find_streams(self, err);
-    status = status == ST_OK ? read_consumers(self, err) : status;
+    if (status == ST_OK) {
+        status = read_consumers(self, err);
+    }
     struct json_span floors = json_span_text(self->options->floors);
     if (queue_floors_since_ns(floors) >= self->queue_info.created_ns) {
         self->floors = floors; /* an earlier queue of this name had other sequences */
@@ -231,7 +228,6 @@ static enum fs_status find_jobs(struct requeue *self, struct err *err)
             status = add_unless_waiting(self, &message, err);
         }
     }
-    stream_reader_close(reader);
     size_t count = 0;
     for (size_t i = 0; i < self->count; i++) {
         self->jobs[count] = self->jobs[i];
@@ -247,18 +243,15 @@ static enum fs_status await_ack(const struct requeue *self, struct bulk *bulk, u
                                 struct err *err)
 {
     struct nats_event *ack = NULL;
-    struct api_reply reply = {0};
-    enum fs_status status = bulk_take(bulk, API_WAIT_NS, &ack, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    API_REPLY(reply);
+    TRY(bulk_take(bulk, API_WAIT_NS, &ack, err));
     api_parse_reply(&reply, ack->bytes, ack->length);
+    enum fs_status status = ST_OK;
     if (ack->status != 0 || reply.outcome != OUTCOME_OK ||
         !json_is_text(json_span(ack->bytes, ack->length), "stream", self->options->queue)) {
         status = err_set(err, ST_REFUSED, "the queue did not store job %" PRIu64 ": %.300s", seq,
                          ack->status != 0 ? "no stream accepts its subject" : reply.text);
     }
-    api_reply_end(&reply);
     free(ack);
     return status;
 }
@@ -268,29 +261,25 @@ static enum fs_status publish(struct requeue *self, struct bulk *bulk,
                               const struct stream_message *job, struct err *err)
 {
     struct json_span config = self->queue_info.config.raw;
-    struct strbuf subject, headers;
-    strbuf_init(&subject, alloc_heap());
-    strbuf_init(&headers, alloc_heap());
-    enum fs_status status = ST_OK;
+    TEXT_BUF(subject);
+    TEXT_BUF(headers);
     copy_put_headers(job, self->id_stream, 0, true, &headers);
     copy_put_header(&headers, "Nats-Expected-Stream", self->options->queue);
     if (subject_route(config, job->subject, &subject) == ROUTE_NONE) {
-        status = err_set(err, ST_REFUSED, "the queue no longer accepts %.300s, of job %" PRIu64,
-                         job->subject, job->seq);
+        return err_set(err, ST_REFUSED, "the queue no longer accepts %.300s, of job %" PRIu64,
+                       job->subject, job->seq);
     } else if (subject.has_failed || headers.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     const struct nats_outgoing message = {.subject = subject.text,
                                           .body = job->length > 0 ? job->body : NULL,
                                           .body_bytes = job->length,
                                           .packed = headers.text,
                                           .packed_bytes = headers.length};
-    status = status == ST_OK ? bulk_publish(bulk, &message, 0, err) : status;
-    status = status == ST_OK ? await_ack(self, bulk, job->seq, err) : status;
-    self->sent += status == ST_OK ? 1 : 0;
-    strbuf_destroy(&headers);
-    strbuf_destroy(&subject);
-    return status;
+    TRY(bulk_publish(bulk, &message, 0, err));
+    TRY(await_ack(self, bulk, job->seq, err));
+    self->sent++;
+    return ST_OK;
 }
 
 static enum fs_status publish_all(struct requeue *self, const struct api_right *right,
@@ -307,12 +296,11 @@ static enum fs_status publish_all(struct requeue *self, const struct api_right *
                                                              JSON_UINT("first", first),
                                                              JSON_UINT("last", last)),
                                            .epoch = lock_epoch(right->lock)};
-    enum fs_status status = journal_intent(right->journal, &intent, &number, err);
-    if (status != ST_OK) {
-        return status;
+    TRY(journal_intent(right->journal, &intent, &number, err));
+    enum fs_status status = bulk_open_writer(self->api, self->region, 1, &bulk, err);
+    if (status == ST_OK) {
+        status = open_reader(self, first, last, false, &reader, err);
     }
-    status = bulk_open_writer(self->api, self->region, 1, &bulk, err);
-    status = status == ST_OK ? open_reader(self, first, last, false, &reader, err) : status;
     while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
         if (find_job(self, message.seq) != NULL &&
             (status = api_check_right(right, err)) == ST_OK) {
@@ -380,7 +368,9 @@ enum upkeep_result upkeep_requeue(const struct upkeep *upkeep,
     strbuf_init(&self.consumers, alloc_heap());
     /* The lock comes first, so that two operators do not find the same jobs. */
     enum fs_status status = upkeep->permit != NULL ? upkeep_hold(upkeep, &step, &hold, err) : ST_OK;
-    status = status == ST_OK ? find_jobs(&self, err) : status;
+    if (status == ST_OK) {
+        status = find_jobs(&self, err);
+    }
     if (status == ST_OK) {
         status =
             self.count > 0 && upkeep->permit != NULL ? publish_all(&self, &hold.right, err) : ST_OK;

@@ -8,7 +8,6 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/util/small_json.h"
 #include "upkeep_impl.h"
@@ -28,19 +27,15 @@ enum fs_status upkeep_hold(const struct upkeep *upkeep, const struct plan_step *
     struct api_right *right = &out->right;
     right->permit = upkeep->permit;
     right->step = step->id;
-    enum fs_status status = lock_take(&right->lock, &locking, err);
-    if (status == ST_OK) {
-        status = journal_begin(&right->journal, upkeep->runs_folder, &upkeep->head, step, 1, err);
-    }
-    if (status == ST_OK) {
-        const struct run_copy_options copying = {.api = upkeep->api,
-                                                 .permit = upkeep->permit,
-                                                 .region = locking.region,
-                                                 .run = locking.run,
-                                                 .path = journal_path(right->journal)};
-        (void)run_copy_begin(&out->copy, &copying, NULL); /* the local file is authoritative */
-    }
-    return status;
+    TRY(lock_take(&right->lock, &locking, err));
+    TRY(journal_begin(&right->journal, upkeep->runs_folder, &upkeep->head, step, 1, err));
+    const struct run_copy_options copying = {.api = upkeep->api,
+                                             .permit = upkeep->permit,
+                                             .region = locking.region,
+                                             .run = locking.run,
+                                             .path = journal_path(right->journal)};
+    (void)run_copy_begin(&out->copy, &copying, NULL); /* the local file is authoritative */
+    return ST_OK;
 }
 
 void upkeep_release(struct upkeep_hold *hold, bool is_done, const char *text)
@@ -99,7 +94,7 @@ enum fs_status upkeep_list(struct api *api, const char *region, struct stream_li
                            struct err *err)
 {
     char body[48];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = region, .subject = JS_STREAM_LIST, .body = body, .wait_ns = LIST_WAIT_NS};
     enum fs_status status = ST_OK;
@@ -111,10 +106,9 @@ enum fs_status upkeep_list(struct api *api, const char *region, struct stream_li
         if (status == ST_OK && reply.outcome != OUTCOME_OK) {
             status = err_set(err, ST_TIMEOUT, "cannot list the streams: %.400s", reply.text);
         } else if (status == ST_OK && !take_page(json_span_buf(&reply.body), out, &count)) {
-            status = err_set(err, ST_NO_MEMORY, "out of memory");
+            status = err_no_memory(err);
         }
     }
-    api_reply_end(&reply);
     if (out->count > 0) {
         qsort(out->rows, out->count, sizeof(*out->rows), compare_names);
     }

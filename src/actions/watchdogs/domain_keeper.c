@@ -22,7 +22,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/health/view_subjects.h"
@@ -117,7 +116,8 @@ static void take_promoted(struct watch *watch, const char *account_key, struct j
 static bool list_account(struct watch *watch, const char *account_key)
 {
     struct api *api = api_in_account(watch->options->api, account_key);
-    struct api_reply reply = {0}, own = {0};
+    API_REPLY(reply);
+    API_REPLY(own);
     struct json_span notes = {0};
     bool is_whole = pair_store_read(api, watch->options->to, &own, &notes, NULL) == ST_OK;
     for (uint64_t offset = 0, total = 1; is_whole && offset < total;) {
@@ -131,8 +131,6 @@ static bool list_account(struct watch *watch, const char *account_key)
         total = json_u64(page, "total");
         offset += json_u64(page, "limit");
     }
-    api_reply_end(&own);
-    api_reply_end(&reply);
     return is_whole;
 }
 
@@ -216,16 +214,11 @@ static enum fs_status put_fenced(const struct pair *pair, struct json_span confi
                                  struct strbuf *out, struct err *err)
 {
     char subject[NATS_SUBJECT_BYTES];
-    struct strbuf wanted;
     (void)subject_parking_of(pair->origin, subject);
-    strbuf_init(&wanted, alloc_heap());
+    TEXT_BUF(wanted);
     JSON_PUT(&wanted, JSON_LIST("subjects", JSON_TEXT(NULL, subject)));
-    enum fs_status status =
-        wanted.has_failed
-            ? err_set(err, ST_NO_MEMORY, "out of memory")
-            : plan_renew_subjects(config.text, config.length, wanted.text, wanted.length, out, err);
-    strbuf_destroy(&wanted);
-    return status;
+    TRY(strbuf_check(&wanted, err));
+    return plan_renew_subjects(config.text, config.length, wanted.text, wanted.length, out, err);
 }
 
 /* A first fence reserves nothing, because the other origins accept writes until they have theirs. */
@@ -247,12 +240,11 @@ static void fence(const struct watch *watch, struct pair *pair, const struct str
 {
     const struct domain_keeper_options *options = watch->options;
     struct api_right right = *options->right;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
-    struct strbuf body;
     right.step = DOMAIN_KEEPER_STEP;
     right.planned_ns = pair->known_ns;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     enum fs_status status = put_fenced(pair, config->raw, &body, &err);
     const struct api_request request = {.region = options->from,
                                         .subject = JS_SUBJECT(JS_STREAM_UPDATE, pair->origin),
@@ -275,30 +267,25 @@ static void fence(const struct watch *watch, struct pair *pair, const struct str
         pair->retry_ns = now_ns + (now_ns - pair->failing_ns) / BACKOFF_DIVISOR;
         report_obstacle(watch, pair, status != ST_OK ? err.text : reply.text);
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
 }
 
 /* The note of a promotion outlasts the promoted stream. */
 static bool was_promoted(const struct watch *watch, const struct pair *pair)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span notes = {0};
     struct promoted record;
-    bool is_so =
-        pair_store_read(api_in_account(watch->options->api, pair->account_key), watch->options->to,
-                        &reply, &notes, NULL) == ST_OK &&
-        promoted_read_note(pair_note_find(notes, NOTE_PROMOTED, pair->successor), 0, &record) &&
-        record.at_ns > pair->replaced_ns - SKEW_NS;
-    api_reply_end(&reply);
-    return is_so;
+    return pair_store_read(api_in_account(watch->options->api, pair->account_key),
+                           watch->options->to, &reply, &notes, NULL) == ST_OK &&
+           promoted_read_note(pair_note_find(notes, NOTE_PROMOTED, pair->successor), 0, &record) &&
+           record.at_ns > pair->replaced_ns - SKEW_NS;
 }
 
 /* The lock is read first: a run that ends later makes the fence's own check of the lock fail. */
 static void fence_if_replaced(const struct watch *watch, struct pair *pair,
                               const struct stream_config *config)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
     if (check_lock(watch->options->right->lock, &err) != ST_OK) {
         report_obstacle(watch, pair, err.text[0] != '\0' ? err.text : "a run holds the lock");
@@ -325,13 +312,12 @@ static void fence_if_replaced(const struct watch *watch, struct pair *pair,
     } else {
         forget(watch, pair, false, "the other region accepts none of its writes");
     }
-    api_reply_end(&reply);
 }
 
 /* Returns true if the origin is known to be fenced. */
 static bool watch_pair(const struct watch *watch, struct pair *pair)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     int64_t asked_ns = clock_wall_ns();
     bool is_read = query_stream(watch, pair, true, &reply);
     struct json_span info = json_span_buf(&reply.body);
@@ -346,9 +332,7 @@ static bool watch_pair(const struct watch *watch, struct pair *pair)
         fence_if_replaced(watch, pair, &config);
     }
     /* A server that is starting may not know the stream yet, so a missing one stays watched. */
-    bool is_quiet = is_fenced || reply.code == JS_ERR_NO_STREAM;
-    api_reply_end(&reply);
-    return is_quiet;
+    return is_fenced || reply.code == JS_ERR_NO_STREAM;
 }
 
 /* ---- all pairs ---- */
@@ -357,7 +341,7 @@ static bool watch_pair(const struct watch *watch, struct pair *pair)
 static bool watch_all(const struct watch *watch)
 {
     const struct domain_keeper_options *options = watch->options;
-    struct api_reply fenced = {0};
+    API_REPLY(fenced);
     const char *account = NULL;
     bool is_quiet = true, has_leader = false;
     int64_t asked_ns = clock_wall_ns();
@@ -380,7 +364,6 @@ static bool watch_all(const struct watch *watch)
         bool is_waiting = pair->failing_ns != 0 && clock_mono_ns() < pair->retry_ns;
         is_quiet = has_leader && (is_listed || is_waiting || watch_pair(watch, pair)) && is_quiet;
     }
-    api_reply_end(&fenced);
     return is_quiet;
 }
 
@@ -540,5 +523,5 @@ enum fs_status domain_keeper_stay(const struct domain_keeper_options *options, s
         }
     }
     free(watch.pairs);
-    return watch.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return watch.has_failed ? err_no_memory(err) : ST_OK;
 }

@@ -194,7 +194,7 @@ static bool poll_servers(struct keeper *keeper)
     bool with_configs = wants_configs(keeper);
     uint32_t before = keeper->alive;
     const struct keeper_options *options = keeper->options;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     /* The limit is of accounts, and 1,024 by default. */
     const char *body = JSON_BODY(JSON_TEXT("cluster", options->region),
                                  JSON_IF(with_configs, JSON_BOOL("accounts", true)),
@@ -219,7 +219,6 @@ static bool poll_servers(struct keeper *keeper)
             read_answer(keeper, line.item);
         }
     }
-    api_reply_end(&reply);
     api_reply_end(&keeper->leader); /* a server may restart before the next poll */
     keeper->changed_ns = keeper->alive != before ? clock_mono_ns() : keeper->changed_ns;
     return with_configs;
@@ -299,10 +298,11 @@ static enum fs_status check_lock(struct keeper *keeper, struct err *err)
         keeper->is_unsure = true;
         status = lock_follow_on(lock, err);
     }
-    if (status == ST_OK && keeper->is_unsure) {
+    TRY(status);
+    if (keeper->is_unsure) {
         keeper->is_unsure = !query_remaining_fences(keeper);
     }
-    return keeper->is_unsure && status == ST_OK ? ST_TIMEOUT : status;
+    return keeper->is_unsure ? ST_TIMEOUT : ST_OK;
 }
 
 static size_t count_left(const struct keeper *keeper)
@@ -336,13 +336,12 @@ static bool send_fence(struct keeper *keeper, size_t index)
 {
     const struct plan_step *fence = &keeper->options->fences[index];
     struct fence_status *shown = &keeper->shown[index];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct api_right right = *keeper->options->right;
-    struct strbuf config, body;
     enum fs_status status = ST_OK;
     unsigned kept = is_config_known(keeper, index) ? ~0U : LIFTED_BIT(LIFTED_INTEREST);
-    strbuf_init(&config, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(config);
+    TEXT_BUF(body);
     right.step = fence->id;
     if (lifted_put(json_span_buf(&shown->config), clock_wall_ns(), kept, &config, NULL) == ST_OK &&
         plan_renew_subjects(config.text, config.length, fence->body, strlen(fence->body), &body,
@@ -355,9 +354,6 @@ static bool send_fence(struct keeper *keeper, size_t index)
         status = api_change(api_of(keeper, fence), &right, &request, &reply, NULL);
     }
     shown->is_gone = reply.is_namesake;
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    strbuf_destroy(&config);
     return status == ST_OK || shown->is_gone;
 }
 

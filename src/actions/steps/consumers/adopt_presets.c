@@ -127,7 +127,7 @@ static size_t list_presetting(const struct adoption *adoption, bool is_archived,
 static enum fs_status read_given_up(const struct adoption *adoption, struct snapshot_position *out)
 {
     struct step_ctx *ctx = adoption->ctx;
-    struct stream_reader *reader = NULL;
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message job;
     const struct stream_range range = {.region = ctx->step->region,
                                        .stream = adoption->interim,
@@ -142,9 +142,8 @@ static enum fs_status read_given_up(const struct adoption *adoption, struct snap
     while (status == ST_OK && (status = stream_reader_next(reader, &job, adoption->err)) == ST_OK) {
         seq_set_add(&out->given_up, (struct seq_range){job.seq, job.seq, job.seq});
     }
-    stream_reader_close(reader);
     if (out->given_up.has_failed) {
-        return err_set(adoption->err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(adoption->err);
     }
     return status == ST_END ? ST_OK : status;
 }
@@ -155,7 +154,6 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
 {
     char name[STREAM_NAME_BYTES] = "", expires[NUMBER_TEXT_BYTES];
     struct edit edits[CLOSING_EDITS + 4];
-    struct strbuf created, config;
     int64_t created_ns = 0;
     struct adoption adoption = {.ctx = ctx,
                                 .name = name,
@@ -167,8 +165,8 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
                                 .err = err};
     (void)json_get_text(row, "name", name, sizeof(name));
     text_copy(adoption.interim, sizeof(adoption.interim), ctx->step->expect);
-    strbuf_init(&created, alloc_heap());
-    strbuf_init(&config, alloc_heap());
+    TEXT_BUF(created);
+    TEXT_BUF(config);
     size_t count = list_presetting(&adoption, snapshot->is_archive, expires, edits);
     if (bridge_pauses(ctx, name)) {
         edits[count++] = (struct edit){"pause_until", "\"" BRIDGE_PAUSED_UNTIL "\""};
@@ -182,7 +180,9 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
     /* The interim stream's consumer of that name may be a reader, so it is ignored until ADOPT. */
     enum fs_status status = adopt_find_floor(&adoption, true);
     struct snapshot_position position = {.floor = adoption.floor};
-    status = status == ST_OK ? read_given_up(&adoption, &position) : status;
+    if (status == ST_OK) {
+        status = read_given_up(&adoption, &position);
+    }
     if (status == ST_OK) {
         status =
             edit_object(adoption.config.text, adoption.config.length, edits, count, &config, err);
@@ -192,8 +192,6 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
             &snapshot->bytes, name, json_span_buf(&config), &position);
     }
     seq_set_end(&position.given_up);
-    strbuf_destroy(&config);
-    strbuf_destroy(&created);
     return status;
 }
 
@@ -223,7 +221,7 @@ static bool read_created(struct json_span reply, const char *stream, char out[TI
 /* The time of a restore that waits for its snapshot, as JSON. NULL if no other replica reports it. */
 static const char *query_created(struct step_ctx *ctx, char out[TIME_BYTES])
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_found = false;
     const char *body =
         JSON_BODY(JSON_TEXT("account", plan_step_key(ctx->step)), JSON_BOOL("streams", true));
@@ -244,7 +242,6 @@ static const char *query_created(struct step_ctx *ctx, char out[TIME_BYTES])
             break;
         }
     }
-    api_reply_end(&reply);
     return is_found ? out : NULL;
 }
 
@@ -254,8 +251,7 @@ static enum fs_status send_snapshot(struct step_ctx *ctx, const char *subject,
                                     struct err *err)
 {
     char created[TIME_BYTES];
-    struct strbuf snapshot;
-    strbuf_init(&snapshot, alloc_heap());
+    TEXT_BUF(snapshot);
     strbuf_put_bytes(&snapshot, consumers->bytes.text, consumers->bytes.length);
     if (consumers->is_archive) {
         empty_archive_finish(&snapshot);
@@ -263,12 +259,9 @@ static enum fs_status send_snapshot(struct step_ctx *ctx, const char *subject,
         empty_snapshot_finish(&snapshot, ctx->step->stream,
                               has_followers(ctx) ? query_created(ctx, created) : NULL);
     }
-    enum fs_status status = snapshot.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : empty_snapshot_send(ctx->api, &ctx->right, ctx->step->region,
-                                                      subject, &snapshot, reply, err);
-    strbuf_destroy(&snapshot);
-    return status;
+    TRY(strbuf_check(&snapshot, err));
+    return empty_snapshot_send(ctx->api, &ctx->right, ctx->step->region, subject, &snapshot, reply,
+                               err);
 }
 
 /* ---- the restore ---- */
@@ -296,7 +289,7 @@ static bool is_unstarted(const struct step_ctx *ctx, const struct stream_info *i
 bool step_is_left_by_restore(struct step_ctx *ctx, const struct stream_info *info)
 {
     char name[STREAM_NAME_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     if (!stream_config_mirrors(&info->config, ctx->step->expect)) {
         return false;
     }
@@ -310,7 +303,6 @@ bool step_is_left_by_restore(struct step_ctx *ctx, const struct stream_info *inf
         is_left = step_query_consumer(ctx, ctx->step->stream, name, &reply) == STEP_CHECK_NO &&
                   reply.code == JS_ERR_NO_CONSUMER;
     }
-    api_reply_end(&reply);
     return is_left;
 }
 
@@ -355,13 +347,13 @@ static enum fs_status send_restore(struct step_ctx *ctx, const char *body,
 static enum fs_status restore(struct step_ctx *ctx, const struct snapshot *snapshot,
                               struct api_reply *reply, struct err *err)
 {
-    struct strbuf body;
     bool is_taken = true;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_RAW("config", ctx->body), JSON_RAW("state", "{}"));
-    enum fs_status status = body.has_failed || snapshot->bytes.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : ST_OK;
+    if (body.has_failed || snapshot->bytes.has_failed) {
+        return err_no_memory(err);
+    }
+    enum fs_status status = ST_OK;
     for (int i = 0; status == ST_OK && is_taken && i < RESTORES_MOST; i++) {
         status = send_restore(ctx, body.text, snapshot, reply, &is_taken, err);
         if (is_taken) {
@@ -369,10 +361,7 @@ static enum fs_status restore(struct step_ctx *ctx, const struct snapshot *snaps
             status = free_name(ctx, reply, err);
         }
     }
-    strbuf_destroy(&body);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(status);
     if (is_taken || reply->outcome == OUTCOME_REFUSED) {
         return ST_END;
     }
@@ -400,7 +389,9 @@ enum fs_status step_send_with_presets(struct step_ctx *ctx, struct api_reply *re
                             !json_is_true(rows.item, "is_preset");
         status = is_misplaced ? ST_OK : add_preset(ctx, rows.item, &snapshot, err);
     }
-    status = status == ST_OK && snapshot.bytes.length == 0 ? ST_END : status;
+    if (status == ST_OK && snapshot.bytes.length == 0) {
+        status = ST_END;
+    }
     if (status == ST_OK) {
         status = restore(ctx, &snapshot, reply, err);
     } else if (status == ST_REFUSED) { /* a consumer must not keep the stream from being created */

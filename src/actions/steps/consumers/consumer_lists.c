@@ -9,6 +9,7 @@
 #include <string.h>
 
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/stream_ref.h"
 
@@ -63,18 +64,17 @@ static bool index_rows(struct consumer_list *list)
 void consumer_list_read(struct consumer_list *list, struct api *api, const char *region,
                         const char *stream)
 {
-    pthread_mutex_lock(&list->mutex);
+    LOCK_SCOPE(&list->mutex);
     if (!list->is_read) {
         list->is_read = true;
         strbuf_init(&list->text, alloc_heap());
         enum fs_status status =
             api_list_consumers(api, region, stream, &list->text, &list->has_silent, &list->err);
         if (status == ST_OK && !index_rows(list)) {
-            status = err_set(&list->err, ST_NO_MEMORY, "out of memory");
+            status = err_no_memory(&list->err);
         }
         list->err.status = status;
     }
-    pthread_mutex_unlock(&list->mutex);
 }
 
 enum step_check consumer_list_find(const struct consumer_list *list, const char *name,

@@ -39,17 +39,15 @@ static bool has_replicas(struct json_span row, uint64_t of_stream)
  * without a list. */
 static uint64_t count_unready(const struct step_ctx *ctx, uint64_t replicas, uint64_t expected)
 {
-    struct strbuf list;
     bool is_named = false;
     uint64_t count = 0;
-    strbuf_init(&list, alloc_heap());
+    TEXT_BUF(list);
     enum fs_status status =
         api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list, &is_named, NULL);
     for (struct json_list rows = json_list(json_span_buf(&list), ""); json_list_object(&rows);) {
         count += has_replicas(rows.item, replicas) ? 0 : 1;
         expected -= expected > 0 ? 1 : 0;
     }
-    strbuf_destroy(&list);
     return status == ST_OK ? count + expected : UINT64_MAX;
 }
 
@@ -85,12 +83,10 @@ void step_await_consumers(const struct step_ctx *ctx, struct json_span info)
 static bool is_behind(struct step_ctx *ctx, const char *server, uint64_t last_seq)
 {
     struct json_span detail = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_reported = step_query_servers(ctx, server, 0, &reply) && reply.outcome == OUTCOME_OK &&
                        step_find_replica(json_span_buf(&reply.body), ctx->step->stream, &detail);
-    bool has_less = is_reported && stream_info_of(detail).state.last_seq < last_seq;
-    api_reply_end(&reply);
-    return has_less;
+    return is_reported && stream_info_of(detail).state.last_seq < last_seq;
 }
 
 void step_await_followers(struct step_ctx *ctx, const struct stream_info *info)
@@ -112,7 +108,7 @@ void step_await_followers(struct step_ctx *ctx, const struct stream_info *info)
 
 void restore_await_replicas(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_info info;
     if (step_query_info(ctx, ctx->step->stream, &reply, &info) == STEP_CHECK_YES &&
         info.cluster.name.length > 0 && stream_config_api_level(&info.config) < SETTLED_LEVEL) {
@@ -122,5 +118,4 @@ void restore_await_replicas(struct step_ctx *ctx)
             wait_sleep(DELAY_ASSIGNED_NS);
         }
     }
-    api_reply_end(&reply);
 }

@@ -51,7 +51,7 @@ static enum fs_status change_one(struct step_ctx *ctx, struct json_span info, vo
     const struct change *change = context;
     const struct marker_pause *pause = change->pause;
     char name[STREAM_NAME_BYTES], until[DURATION_TEXT_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     int64_t until_ns = 0;
     (void)json_get_time(info, "config.pause_until", &until_ns);
     bool is_due =
@@ -64,14 +64,13 @@ static enum fs_status change_one(struct step_ctx *ctx, struct json_span info, vo
         .region = pause->region,
         .subject = JS_SUBJECT(JS_CONSUMER_PAUSE, pause->stream, name),
         .body = change->is_end ? "{}" : JSON_BODY(JSON_TEXT("pause_until", until))};
-    enum fs_status status = api_change(ctx->api, &ctx->right, &request, &reply, err);
-    if (status == ST_OK && reply.outcome != OUTCOME_OK && reply.code != JS_ERR_NO_CONSUMER) {
-        status = err_set(err, marker_failure_of(&reply),
-                         "cannot %s the consumer %.100s of %.100s: %.200s",
-                         change->is_end ? "resume" : "pause", name, pause->stream, reply.text);
+    TRY(api_change(ctx->api, &ctx->right, &request, &reply, err));
+    if (reply.outcome != OUTCOME_OK && reply.code != JS_ERR_NO_CONSUMER) {
+        TRY(err_set(err, marker_failure_of(&reply),
+                    "cannot %s the consumer %.100s of %.100s: %.200s",
+                    change->is_end ? "resume" : "pause", name, pause->stream, reply.text));
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 void marker_pause_list(struct step_ctx *ctx, const struct marker_pause *pause)
@@ -88,9 +87,9 @@ static enum fs_status change_all(struct step_ctx *ctx, struct change change, boo
                                  struct err *err)
 {
     const struct marker_pause *pause = change.pause;
-    struct strbuf own, *list = pause->listed != NULL ? pause->listed : &own;
+    TEXT_BUF(own);
+    struct strbuf *list = pause->listed != NULL ? pause->listed : &own;
     bool has_silent = false; /* a consumer without a leader delivers nothing */
-    strbuf_init(&own, alloc_heap());
     enum fs_status status =
         list->length > 0
             ? ST_OK
@@ -100,12 +99,13 @@ static enum fs_status change_all(struct step_ctx *ctx, struct change change, boo
         *is_quiet = *is_quiet && !would_deliver(pause, each.item);
     }
     const struct step_rows rows = {json_span_buf(list), change_one, &change, change.is_end};
-    status = status == ST_OK ? step_each_row(ctx, &rows, err) : status;
+    if (status == ST_OK) {
+        status = step_each_row(ctx, &rows, err);
+    }
     /* Only a whole list that has led to no change still shows every consumer that must be resumed. */
     if (status != ST_OK || has_silent || !*is_quiet || change.is_end) {
         strbuf_reset(list);
     }
-    strbuf_destroy(&own);
     return status;
 }
 
@@ -118,8 +118,9 @@ enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_paus
     do {
         status = change_all(ctx, (struct change){pause, false}, &is_quiet, err);
     } while (status == ST_OK && !is_quiet && wait_retry(&wait));
-    return status != ST_OK || is_quiet
-               ? status
+    TRY(status);
+    return is_quiet
+               ? ST_OK
                : err_set(err, ST_TIMEOUT, "the consumers of %.255s did not pause", pause->stream);
 }
 

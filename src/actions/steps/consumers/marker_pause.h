@@ -6,8 +6,6 @@
 
 #include "actions/steps/step.h"
 
-#include "farshore/core/formats/js_errors.h"
-
 #define MARKER_PAUSE_BRIEF_NS (30 * NS_PER_S) /* for a step that a later plan may lack */
 /* The year 2201: after a kill, the consumers stay paused until a run continues. */
 #define MARKER_PAUSE_LASTING_MS INT64_C(7289654400000)

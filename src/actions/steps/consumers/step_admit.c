@@ -26,12 +26,10 @@ static bool create_placeholder(struct step_ctx *ctx, struct json_span config, ui
                     JSON_TEXT("deliver_policy", "new"), JSON_TEXT("ack_policy", "none"),
                     JSON_BOOL("mem_storage", true), JSON_UINT("num_replicas", replicas),
                     JSON_INT("inactive_threshold", inherits_threshold ? 0 : PLACEHOLDER_NS)));
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = step_change(
         ctx, JS_SUBJECT(JS_CONSUMER_CREATE, stream, CLOSED_PLACEHOLDER), body, &reply, NULL);
-    bool may_exist = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
-    api_reply_end(&reply);
-    return may_exist;
+    return status == ST_OK && reply.outcome != OUTCOME_REFUSED;
 }
 
 struct json_span step_close_mirror(struct step_ctx *ctx, struct json_span config,
@@ -55,45 +53,35 @@ struct json_span step_close_mirror(struct step_ctx *ctx, struct json_span config
 static enum fs_status send_open(struct step_ctx *ctx, const char *stream, struct json_span config,
                                 struct api_reply *reply, struct err *err)
 {
-    struct strbuf fresh, body;
-    strbuf_init(&fresh, alloc_heap());
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status = step_change(
-        ctx, JS_SUBJECT(JS_CONSUMER_DELETE, stream, CLOSED_PLACEHOLDER), NULL, reply, err);
-    status = status == ST_OK ? plan_read_config(config.text, config.length, &fresh, err) : status;
-    status = status == ST_OK ? closed_undo(json_span_buf(&fresh), &body, err) : status;
-    if (status == ST_OK) {
-        status = step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, stream), body.text, reply, err);
-    }
-    strbuf_destroy(&body);
-    strbuf_destroy(&fresh);
-    return status;
+    TEXT_BUF(fresh);
+    TEXT_BUF(body);
+    TRY(step_change(ctx, JS_SUBJECT(JS_CONSUMER_DELETE, stream, CLOSED_PLACEHOLDER), NULL, reply,
+                    err));
+    TRY(plan_read_config(config.text, config.length, &fresh, err));
+    TRY(closed_undo(json_span_buf(&fresh), &body, err));
+    return step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, stream), body.text, reply, err);
 }
 
 enum fs_status step_admit_consumers(struct step_ctx *ctx, const char *stream, struct err *err)
 {
     struct step_ctx own = *ctx;
-    struct api_reply read = {0}, reply = {0};
+    API_REPLY(read);
+    API_REPLY(reply);
     struct stream_info info;
     own.api = api_for_step(ctx->api, DO_ADMIT);
-    enum fs_status status = step_require(&own, step_query_info(&own, stream, &read, &info), err);
-    if (status == ST_OK && mirror_is_closed(info.config.raw)) {
-        status = send_open(&own, stream, info.config.raw, &reply, err);
-        if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-            status = err_set(err, ST_TIMEOUT, "%s", reply.text);
+    TRY(step_require(&own, step_query_info(&own, stream, &read, &info), err));
+    if (mirror_is_closed(info.config.raw)) {
+        TRY(send_open(&own, stream, info.config.raw, &reply, err));
+        if (reply.outcome != OUTCOME_OK) {
+            return err_set(err, ST_TIMEOUT, "%s", reply.text);
         }
     }
-    api_reply_end(&reply);
-    api_reply_end(&read);
-    return status;
+    return ST_OK;
 }
 
 static enum step_check check_admitting(struct step_ctx *ctx)
 {
-    enum step_check checked = step_check_stream(ctx);
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
+    TRY_CHECK(step_check_stream(ctx));
     return mirror_is_closed(step_info_of(&ctx->info).config.raw)
                ? step_report(ctx, STEP_CHECK_NO, "the stream still refuses new consumers")
                : step_report(ctx, STEP_CHECK_YES, "the stream accepts new consumers");
@@ -101,12 +89,10 @@ static enum step_check check_admitting(struct step_ctx *ctx)
 
 static enum fs_status execute_admit(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct api_reply info = {0};
+    API_REPLY(info);
     struct json_span config = {0};
-    enum fs_status status = step_query_config(ctx, &info, &config, err);
-    status = status == ST_OK ? send_open(ctx, ctx->step->stream, config, reply, err) : status;
-    api_reply_end(&info);
-    return status;
+    TRY(step_query_config(ctx, &info, &config, err));
+    return send_open(ctx, ctx->step->stream, config, reply, err);
 }
 
 const struct step_ops step_ops_admit = {

@@ -92,14 +92,14 @@ static enum fs_status send_request(const struct adoption *adoption, const char *
     struct step_ctx *ctx = adoption->ctx;
     struct api_reply *reply = adoption->reply;
     const char *subject = JS_SUBJECT(prefix, ctx->step->stream, adoption->name);
-    enum fs_status status = step_change(ctx, subject, body, reply, adoption->err);
-    if (status == ST_OK && reply->outcome != OUTCOME_OK) {
+    TRY(step_change(ctx, subject, body, reply, adoption->err));
+    if (reply->outcome != OUTCOME_OK) {
         bool may_pass =
             reply->outcome == OUTCOME_UNKNOWN || reply->is_unsent || reply->status >= 500;
         return err_set(adoption->err, may_pass ? ST_TIMEOUT : ST_REFUSED, "consumer %.200s: %.250s",
                        adoption->name, reply->text);
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status adopt_send_to_stream(struct step_ctx *ctx, const char *prefix, const char *body,
@@ -114,19 +114,14 @@ enum fs_status adopt_send_to_stream(struct step_ctx *ctx, const char *prefix, co
 /* Create or update the consumer with its own config plus these edits. */
 static enum fs_status put(const struct adoption *adoption, const struct edit *edits, size_t count)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     json_text(&out, "stream_name", adoption->ctx->step->stream);
     json_text_if_any(&out, "action", adoption->is_unlisted ? "create" : NULL);
-    enum fs_status status = edit_object(adoption->config.text, adoption->config.length, edits,
-                                        count, json_out_key(&out, "config"), adoption->err);
+    TRY(edit_object(adoption->config.text, adoption->config.length, edits, count,
+                    json_out_key(&out, "config"), adoption->err));
     json_close(&out, '}');
-    status = status == ST_OK
-                 ? send_request(adoption, consumer_create_prefix(adoption->config), body.text)
-                 : status;
-    strbuf_destroy(&body);
-    return status;
+    return send_request(adoption, consumer_create_prefix(adoption->config), body.text);
 }
 
 static bool is_push(const struct adoption *adoption)
@@ -216,12 +211,11 @@ static enum fs_status count_in(const struct adoption *adoption, const char *stre
         return ST_OK;
     }
     note_reader(adoption);
-    enum fs_status status = stream_reader_count(ctx->api, &range, &all, adoption->err);
+    TRY(stream_reader_count(ctx->api, &range, &all, adoption->err));
     range.first = adoption->floor + 1;
-    status =
-        status == ST_OK ? stream_reader_count(ctx->api, &range, &later, adoption->err) : status;
+    TRY(stream_reader_count(ctx->api, &range, &later, adoption->err));
     *out = all > later ? all - later : 0;
-    return status;
+    return ST_OK;
 }
 
 /* Count the messages to skip. The interim stream no longer changes, so its count is exact, but with
@@ -254,10 +248,9 @@ static struct position position_of(struct json_span info)
 static enum step_check query_position(const struct adoption *adoption, struct position *out)
 {
     struct step_ctx *ctx = adoption->ctx;
-    struct api_reply info = {0};
+    API_REPLY(info);
     enum step_check checked = query_consumer(ctx, ctx->step->stream, adoption->name, &info);
     *out = position_of(json_span_buf(&info.body));
-    api_reply_end(&info);
     return checked;
 }
 
@@ -294,8 +287,9 @@ static enum fs_status count_to_skip(const struct adoption *adoption, struct posi
     /* The consumer has delivered nothing, so no position is lost. A run that dies during the count
      * finds it missing, and creates it again. */
     status = send_request(adoption, JS_CONSUMER_DELETE, NULL);
-    status = status == ST_OK ? count_old(adoption, position.delivered + 1, out) : status;
-    return status == ST_OK ? put_closed(adoption) : status;
+    TRY(status);
+    TRY(count_old(adoption, position.delivered + 1, out));
+    return put_closed(adoption);
 }
 
 /* Can so many messages be fetched from the consumer, in a reasonable time? A queue has no other way. */
@@ -322,18 +316,19 @@ static enum fs_status skip_old(const struct adoption *adoption, struct position 
                                  .max_batch = position.max_batch,
                                  .needs_acks =
                                      !json_is_text(adoption->config, "ack_policy", "none")};
-    enum fs_status status = count_to_skip(adoption, position, &skip.count);
-    if (status != ST_OK || skip.count == 0) {
-        return status;
+    TRY(count_to_skip(adoption, position, &skip.count));
+    if (skip.count == 0) {
+        return ST_OK;
     }
     if (!can_fetch(adoption, skip.count)) {
         return ST_END;
     }
-    status = consumer_skip(ctx->api, &ctx->right, &skip, adoption->err);
+    enum fs_status status = consumer_skip(ctx->api, &ctx->right, &skip, adoption->err);
     if (status == ST_TIMEOUT) {
         return ST_END;
     }
-    return status == ST_OK ? read_position(adoption, &position) : status;
+    TRY(status);
+    return read_position(adoption, &position);
 }
 
 /* A 2.10 replica whose newest message was deleted finds none by time, and starts the consumer at
@@ -342,7 +337,7 @@ static enum fs_status check_start_time(const struct adoption *adoption, uint64_t
 {
     struct step_ctx *ctx = adoption->ctx;
     struct stored_message next = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     int64_t start_ns = 0;
     if (delivered <= adoption->floor || delivered < adoption->state.last_seq ||
         !json_get_time(adoption->config, "opt_start_time", &start_ns)) {
@@ -350,7 +345,6 @@ static enum fs_status check_start_time(const struct adoption *adoption, uint64_t
     }
     enum fs_status status = stored_message_query(ctx->api, ctx->step->region, ctx->step->stream,
                                                  adoption->floor + 1, &reply, &next, adoption->err);
-    api_reply_end(&reply);
     if (status != ST_OK) {
         return status == ST_END ? ST_OK : status;
     }
@@ -368,14 +362,14 @@ static enum fs_status reset(const struct adoption *adoption)
 static enum fs_status move_to_floor(const struct adoption *adoption, bool is_at_start)
 {
     struct position position = {0};
-    enum fs_status status = read_position(adoption, &position);
-    if (status != ST_OK || is_at_start || position.delivered >= adoption->floor) {
-        return status == ST_OK ? check_start_time(adoption, position.delivered) : status;
+    TRY(read_position(adoption, &position));
+    if (is_at_start || position.delivered >= adoption->floor) {
+        return check_start_time(adoption, position.delivered);
     }
     if (step_has_planned(adoption->ctx, PLAN_CAN_RESET)) {
         return reset(adoption);
     }
-    status = skip_old(adoption, position);
+    enum fs_status status = skip_old(adoption, position);
     if (status == ST_END && read_position(adoption, &position) == ST_OK &&
         position.delivered >= adoption->floor) {
         return ST_OK; /* an application has opened it, and took some of the old messages */
@@ -412,7 +406,7 @@ static bool may_start_later(const struct adoption *adoption, struct json_span co
 static enum fs_status await_pulls(const struct adoption *adoption)
 {
     struct step_ctx *ctx = adoption->ctx;
-    struct api_reply info = {0};
+    API_REPLY(info);
     const struct edit edits[] = {{"description", "\"" MARK "\""}, {"max_expires", "1000000"}};
     enum fs_status status = put(adoption, edits, ARRAY_COUNT(edits));
     struct wait wait = wait_begin(WAIT_PULLS_EXPIRED);
@@ -421,18 +415,19 @@ static enum fs_status await_pulls(const struct adoption *adoption)
             query_consumer(ctx, ctx->step->stream, adoption->name, &info) == STEP_CHECK_YES &&
             json_u64(json_span_buf(&info.body), "num_waiting") > 0 && wait_pause(&wait);
     }
-    api_reply_end(&info);
     return status;
 }
 
 static enum fs_status recreate_by_sequence(const struct adoption *adoption)
 {
-    enum fs_status status = adoption->is_open && !is_push(adoption) ? await_pulls(adoption) : ST_OK;
+    if (adoption->is_open && !is_push(adoption)) {
+        TRY(await_pulls(adoption));
+    }
     /* No update can change a deliver policy. If the run dies after the delete, its resume finds the
      * floor in the plan or on the old stream, so it skips nothing. It creates the consumer with the
      * planned config, though, and not with one that an application has declared since. */
-    status = status == ST_OK ? send_request(adoption, JS_CONSUMER_DELETE, NULL) : status;
-    return status == ST_OK ? put_by_sequence(adoption) : status;
+    TRY(send_request(adoption, JS_CONSUMER_DELETE, NULL));
+    return put_by_sequence(adoption);
 }
 
 /* Take a consumer that was just created closed to its floor, and open it. */
@@ -441,11 +436,16 @@ static enum fs_status open_at_floor(const struct adoption *created, bool is_at_s
     struct adoption adoption = *created;
     adoption.is_unlisted = false;
     enum fs_status status = move_to_floor(&adoption, is_at_start);
-    status = status == ST_OK && must_unpause(&adoption) ? pause_again(&adoption) : status;
+    if (status == ST_OK && must_unpause(&adoption)) {
+        status = pause_again(&adoption);
+    }
     if (status == ST_END && !adoption.is_queue) { /* a work queue allows only the policy "all" */
         return recreate_by_sequence(&adoption);
     }
-    return status == ST_OK || status == ST_END ? put(&adoption, NULL, 0) : status;
+    if (status == ST_OK || status == ST_END) {
+        return put(&adoption, NULL, 0);
+    }
+    return status;
 }
 
 /* Has the consumer had every message? The stream may end in a gap. False if that is unknown. */
@@ -453,13 +453,11 @@ static bool has_had_all(const struct adoption *adoption)
 {
     struct step_ctx *ctx = adoption->ctx;
     struct stored_message next = {0};
-    struct api_reply reply = {0};
-    bool has_all = adoption->floor >= adoption->state.last_seq ||
-                   (!has_interim(adoption) &&
-                    stored_message_query(ctx->api, ctx->step->region, adoption->interim,
-                                         adoption->floor + 1, &reply, &next, NULL) == ST_END);
-    api_reply_end(&reply);
-    return has_all;
+    API_REPLY(reply);
+    return adoption->floor >= adoption->state.last_seq ||
+           (!has_interim(adoption) &&
+            stored_message_query(ctx->api, ctx->step->region, adoption->interim,
+                                 adoption->floor + 1, &reply, &next, NULL) == ST_END);
 }
 
 /* With ST_OK, the last reply is that of a create or an update. */
@@ -469,9 +467,7 @@ static enum fs_status create(const struct adoption *adoption, bool is_begun)
      * starts over. A run that dies after the delete finds it missing, and takes this path again. */
     enum fs_status status = is_begun ? send_request(adoption, JS_CONSUMER_DELETE, NULL) : ST_OK;
     bool is_at_end = adoption->is_parked && has_policy(adoption, "new") && has_had_all(adoption);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(status);
     if (is_at_end) {
         return put(adoption, NULL, 0);
     }
@@ -486,8 +482,8 @@ static enum fs_status create(const struct adoption *adoption, bool is_begun)
     if (is_at_start && !json_has(adoption->config, "opt_start_time")) {
         return put(adoption, NULL, 0);
     }
-    status = put_closed(adoption);
-    return status == ST_OK ? open_at_floor(adoption, is_at_start) : status;
+    TRY(put_closed(adoption));
+    return open_at_floor(adoption, is_at_start);
 }
 
 /* ST_END if the consumer has passed messages after its floor without delivering them. */
@@ -502,7 +498,8 @@ static enum fs_status check_passed(const struct adoption *adoption, struct posit
         passed = position.delivered - adoption->floor;
         status = ST_OK;
     }
-    return status == ST_OK && passed > position.deliveries ? ST_END : status;
+    TRY(status);
+    return passed > position.deliveries ? ST_END : ST_OK;
 }
 
 /* The same for a consumer of the new stream. With message TTLs, the interim stream also holds ALIGN's
@@ -534,7 +531,8 @@ static enum fs_status check_pending(const struct adoption *adoption, struct json
         err_reset(adoption->err);
         return ST_END;
     }
-    return status == ST_OK && due > json_u64(info, "num_pending") ? ST_END : status;
+    TRY(status);
+    return due > json_u64(info, "num_pending") ? ST_END : ST_OK;
 }
 
 /* The API level of the server that has reported the consumer; 0 before 2.11. */
@@ -567,7 +565,8 @@ static enum fs_status open_preset(const struct adoption *adoption, struct json_s
     if (status == ST_END) {
         return recreate_by_sequence(adoption);
     }
-    return status == ST_OK ? put(adoption, NULL, 0) : status;
+    TRY(status);
+    return put(adoption, NULL, 0);
 }
 
 /* ---- a consumer that is open to its clients ---- */
@@ -608,7 +607,9 @@ static enum fs_status move_open(const struct adoption *planned, struct json_span
     } else if (is_floor_unproved) {
         return ST_OK;
     }
-    status = status == ST_OK ? check_pending(&adoption, info) : status;
+    if (status == ST_OK) {
+        status = check_pending(&adoption, info);
+    }
     if (status == ST_OK && position.delivered < adoption.floor) {
         status = advance_open(&adoption, info);
     }
@@ -617,16 +618,12 @@ static enum fs_status move_open(const struct adoption *planned, struct json_span
 
 static enum fs_status purge_filter(const struct adoption *adoption, struct json_span filter)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_UINT("seq", adoption->floor + 1),
              JSON_IF(filter.length > 0, JSON_SPAN("filter", filter)));
-    enum fs_status status = body.has_failed
-                                ? err_set(adoption->err, ST_NO_MEMORY, "out of memory")
-                                : adopt_send_to_stream(adoption->ctx, JS_STREAM_PURGE, body.text,
-                                                       adoption->reply, adoption->err);
-    strbuf_destroy(&body);
-    return status;
+    TRY(strbuf_check(&body, adoption->err));
+    return adopt_send_to_stream(adoption->ctx, JS_STREAM_PURGE, body.text, adoption->reply,
+                                adoption->err);
 }
 
 /* A work queue removes a job only at its ack, so those that a consumer starts after would stay. They
@@ -642,11 +639,10 @@ enum fs_status adopt_purge_finished(const struct adoption *adoption)
     if (!json_has(adoption->config, "filter_subjects")) {
         return purge_filter(adoption, json_get(adoption->config, "filter_subject"));
     }
-    enum fs_status status = ST_OK;
-    while (status == ST_OK && json_list_string(&filters)) {
-        status = purge_filter(adoption, filters.item);
+    while (json_list_string(&filters)) {
+        TRY(purge_filter(adoption, filters.item));
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- one consumer ---- */
@@ -664,7 +660,7 @@ static enum fs_status lower_floor(struct adoption *adoption)
 {
     struct step_ctx *ctx = adoption->ctx;
     struct stored_message next = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = ST_OK;
     uint64_t held = 0, high = adoption->floor;
     for (uint64_t from = high; held < high && (status == ST_OK || status == ST_END);
@@ -677,7 +673,6 @@ static enum fs_status lower_floor(struct adoption *adoption)
             held = next.seq < high ? next.seq : high;
         }
     }
-    api_reply_end(&reply);
     adoption->floor = held;
     return status == ST_END ? ST_OK : status;
 }
@@ -701,7 +696,7 @@ static enum fs_status raise_floor(struct adoption *adoption, struct json_span in
 enum fs_status adopt_find_floor(struct adoption *adoption, bool is_of_mirror)
 {
     struct step_ctx *ctx = adoption->ctx;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct consumer_start start = {.region = ctx->step->region,
                                    .stream = adoption->interim,
                                    .config = adoption->config,
@@ -723,17 +718,17 @@ enum fs_status adopt_find_floor(struct adoption *adoption, bool is_of_mirror)
         info = json_span_buf(&reply.body);
     }
     status = checked == STEP_CHECK_YES ? raise_floor(adoption, info) : status;
-    api_reply_end(&reply);
     if (checked == STEP_CHECK_NO_RESPONSE) {
         return fail_unread(adoption);
     }
-    return status == ST_OK && adoption->may_reuse ? lower_floor(adoption) : status;
+    TRY(status);
+    return adoption->may_reuse ? lower_floor(adoption) : ST_OK;
 }
 
 static enum fs_status read_stream(struct adoption *adoption)
 {
     struct step_ctx *ctx = adoption->ctx;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     /* Where any other policy starts depends on the stream's end at this moment. */
     bool needs_fresh = json_has(adoption->config, "opt_start_time") ||
                        has_policy(adoption, "new") || has_policy(adoption, "last") ||
@@ -749,7 +744,6 @@ static enum fs_status read_stream(struct adoption *adoption)
     adoption->is_in_memory = info.config.is_in_memory;
     adoption->replaces = info.config.max_msgs_per_subject > 0;
     adoption->may_reuse = info.config.allow_msg_ttl;
-    api_reply_end(&reply);
     return is_read && info.has_state ? ST_OK : fail_unread(adoption);
 }
 
@@ -846,14 +840,17 @@ static enum fs_status place(struct adoption *adoption, struct api_reply *reply,
             closure == CLOSED_PRESET ? open_preset(adoption, *info) : move_open(adoption, *info);
         /* The purge ends at the floor, and the interim stream keeps those jobs until REMOVE. It
          * also runs for a consumer that is in place, so a resume makes up for a missed one. */
-        status = status == ST_OK ? adopt_purge_finished(adoption) : status;
+        if (status == ST_OK) {
+            status = adopt_purge_finished(adoption);
+        }
         if (is_in_place(adoption, *info)) {
             return status;
         }
     }
     adoption->ctx->was_sent = adoption->ctx->was_sent || status == ST_OK;
     *info = json_span_buf(&adoption->reply->body);
-    if (status == ST_OK && !(is_created && json_has(*info, "delivered"))) {
+    TRY(status);
+    if (!(is_created && json_has(*info, "delivered"))) {
         status = read_consumer(adoption, false, reply);
         *info = json_span_buf(&reply->body);
     }
@@ -863,21 +860,16 @@ static enum fs_status place(struct adoption *adoption, struct api_reply *reply,
 static enum fs_status try_adoption(const struct adoption *planned)
 {
     struct adoption adoption = *planned;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span info = {0};
-    enum fs_status status = read_stream(&adoption);
-    if (status == ST_OK) {
-        status = adopt_find_floor(&adoption, is_reader(adoption.ctx, adoption.name));
-    }
-    status = status == ST_OK ? place(&adoption, &reply, &info) : status;
-    if (status == ST_OK) {
-        adoption.reply->outcome = OUTCOME_OK;
-        adoption.reply->code = 0;
-        adoption.reply->is_unsent = adoption.reply->is_denied = false;
-        describe(&adoption, info);
-    }
-    api_reply_end(&reply);
-    return status;
+    TRY(read_stream(&adoption));
+    TRY(adopt_find_floor(&adoption, is_reader(adoption.ctx, adoption.name)));
+    TRY(place(&adoption, &reply, &info));
+    adoption.reply->outcome = OUTCOME_OK;
+    adoption.reply->code = 0;
+    adoption.reply->is_unsent = adoption.reply->is_denied = false;
+    describe(&adoption, info);
+    return ST_OK;
 }
 
 /* A refusal may come from a list that is out of date, or from the work on other consumers. Then the
@@ -932,13 +924,12 @@ static enum fs_status adopt_unplanned(struct step_ctx *ctx, struct json_span row
                                       struct err *err)
 {
     char name[STREAM_NAME_BYTES] = "";
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct adoption adoption = {
         .ctx = ctx, .name = name, .config = json_get(row, "config"), .reply = &reply, .err = err};
     (void)json_get_text(row, "name", name, sizeof(name));
     (void)step_planned_text(ctx, PLAN_INTERIM, adoption.interim, sizeof(adoption.interim));
     enum fs_status status = adopt(&adoption);
-    api_reply_end(&reply);
     if (status == ST_REFUSED) {
         atomic_fetch_add((atomic_size_t *)refused, 1);
         err_reset(err);
@@ -950,7 +941,7 @@ static enum fs_status adopt_unplanned(struct step_ctx *ctx, struct json_span row
 static enum fs_status adopt_rest(struct step_ctx *ctx, const char *interim, struct api_reply *reply,
                                  struct err *err)
 {
-    struct consumer_lists lists = CONSUMER_LISTS_UNREAD;
+    AUTO(consumer_lists_end) struct consumer_lists lists = CONSUMER_LISTS_UNREAD;
     atomic_size_t count = 0, refused = 0;
     const struct consumer_list *list = consumer_lists_of(&lists, ctx, interim);
     const struct step_rows rows = {
@@ -974,7 +965,6 @@ static enum fs_status adopt_rest(struct step_ctx *ctx, const char *interim, stru
     (void)snprintf(reply->text, sizeof(reply->text), "%s%.200s has every consumer of %.200s (%zu)",
                    refused > 0 ? "WARN: the servers refuse a consumer that the plan lacked; " : "",
                    ctx->step->stream, interim, (size_t)count);
-    consumer_lists_end(&lists);
     return status;
 }
 
@@ -990,17 +980,16 @@ static enum fs_status execute_adopt(struct step_ctx *ctx, struct api_reply *repl
                                 .reply = reply,
                                 .err = err};
     (void)step_planned_text(ctx, PLAN_INTERIM, adoption.interim, sizeof(adoption.interim));
-    enum fs_status status =
-        step->consumer != NULL ? adopt(&adoption) : adopt_rest(ctx, adoption.interim, reply, err);
-    reply->outcome = status == ST_OK ? OUTCOME_OK : reply->outcome;
-    return status;
+    TRY(step->consumer != NULL ? adopt(&adoption) : adopt_rest(ctx, adoption.interim, reply, err));
+    reply->outcome = OUTCOME_OK;
+    return ST_OK;
 }
 
-static enum fs_status adopt_recorded(struct step_ctx *ctx, struct json_span row, void *context,
+static enum fs_status adopt_recorded(struct step_ctx *ctx, struct json_span row, void *,
                                      struct err *err)
 {
     char name[STREAM_NAME_BYTES] = "";
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct adoption adoption = {.ctx = ctx,
                                 .name = name,
                                 .config = json_get(row, "config"),
@@ -1008,12 +997,9 @@ static enum fs_status adopt_recorded(struct step_ctx *ctx, struct json_span row,
                                 .floor = json_u64(row, "ack_seq"),
                                 .reply = &reply,
                                 .err = err};
-    (void)context;
     (void)json_get_text(row, "name", name, sizeof(name));
     text_copy(adoption.interim, sizeof(adoption.interim), ctx->step->stream);
-    enum fs_status status = adopt(&adoption);
-    api_reply_end(&reply);
-    return status;
+    return adopt(&adoption);
 }
 
 enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct json_span consumers,
@@ -1021,15 +1007,13 @@ enum fs_status step_adopt_all(struct step_ctx *ctx, const char *stream, struct j
 {
     struct plan_step step = *ctx->step;
     struct step_ctx own = *ctx;
-    struct consumer_lists lists = CONSUMER_LISTS_UNREAD;
+    AUTO(consumer_lists_end) struct consumer_lists lists = CONSUMER_LISTS_UNREAD;
     const struct step_rows rows = {.rows = consumers, .work = adopt_recorded, .tries_all = true};
     step.stream = stream;
     own.step = &step;
     own.api = api_for_step(ctx->api, DO_ADOPT);
     own.lists = &lists;
-    enum fs_status status = step_each_row(&own, &rows, err);
-    consumer_lists_end(&lists);
-    return status;
+    return step_each_row(&own, &rows, err);
 }
 
 enum fs_status adopt_existing(struct step_ctx *ctx, struct json_span config, uint64_t floor,

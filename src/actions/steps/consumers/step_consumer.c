@@ -71,20 +71,19 @@ static enum fs_status fill_moved(struct step_ctx *ctx, struct strbuf *out, struc
     if (known != NULL && ctx->was_sent) {
         return fill_start(ctx, known, out, err);
     }
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     char start[NUMBER_TEXT_BYTES];
     uint64_t done = 0;
     enum step_check checked = query_old(ctx, &reply);
     bool is_deleted = checked == STEP_CHECK_NO && reply.code == JS_ERR_NO_CONSUMER;
     bool is_read = checked == STEP_CHECK_YES && step_read_done(json_span_buf(&reply.body), &done);
-    api_reply_end(&reply);
     if (!is_deleted && !is_read) {
         return err_set(err, checked == STEP_CHECK_NO_RESPONSE ? ST_TIMEOUT : ST_REFUSED,
                        "cannot read the ack floor of %s: %.300s", ctx->step->consumer, ctx->text);
     }
     number_print_u64(start, done + 1);
-    enum fs_status status = step_keep(ctx, "start_seq", start, err);
-    return status == ST_OK ? fill_start(ctx, start, out, err) : status;
+    TRY(step_keep(ctx, "start_seq", start, err));
+    return fill_start(ctx, start, out, err);
 }
 
 /* A reader of a recreated mirror starts at the position that REMOVE recorded. */
@@ -165,7 +164,7 @@ static enum step_check check_info(struct step_ctx *ctx, struct json_span info)
 static enum step_check check_new(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span info = {0};
     enum step_check checked =
         ctx->lists != NULL && !ctx->was_sent
@@ -178,9 +177,8 @@ static enum step_check check_new(struct step_ctx *ctx)
         checked = step_query_consumer(ctx, step->stream, step->consumer, &reply);
         info = json_span_buf(&reply.body);
     }
-    checked = checked == STEP_CHECK_YES ? check_info(ctx, info) : checked;
-    api_reply_end(&reply);
-    return checked;
+    TRY_CHECK(checked);
+    return check_info(ctx, info);
 }
 
 static enum fs_status delete_from(struct step_ctx *ctx, const char *stream, struct api_reply *reply,
@@ -194,24 +192,24 @@ static enum fs_status delete_from(struct step_ctx *ctx, const char *stream, stru
  * message was acknowledged. */
 static enum fs_status create_new(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    enum fs_status status = step_send(ctx, reply, err);
+    TRY(step_send(ctx, reply, err));
     struct wait wait = wait_begin(WAIT_CONSUMER_POSITION);
-    while (status == ST_OK && reply->outcome == OUTCOME_OK &&
-           is_too_early(ctx, json_span_buf(&reply->body)) && !wait_is_over(&wait)) {
+    while (reply->outcome == OUTCOME_OK && is_too_early(ctx, json_span_buf(&reply->body)) &&
+           !wait_is_over(&wait)) {
         /* The start is in the plan or the journal, so a resume creates the same consumer. */
-        status = delete_from(ctx, ctx->step->stream, reply, err);
-        if (status == ST_OK && reply->outcome == OUTCOME_OK) {
+        TRY(delete_from(ctx, ctx->step->stream, reply, err));
+        if (reply->outcome == OUTCOME_OK) {
             (void)wait_pause(&wait);
-            status = step_send(ctx, reply, err);
+            TRY(step_send(ctx, reply, err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* The create was refused, because a client has created the consumer. */
 static enum fs_status move_existing(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct api_reply found = {0};
+    API_REPLY(found);
     uint64_t start = json_u64(step_body(ctx), "config.opt_start_seq");
     enum fs_status status = ST_OK;
     reply->code = 0;
@@ -227,7 +225,6 @@ static enum fs_status move_existing(struct step_ctx *ctx, struct api_reply *repl
         reply->is_confirmed = status == ST_OK;
         step_note(ctx, "%s", reply->text);
     }
-    api_reply_end(&found);
     return status;
 }
 
@@ -235,22 +232,21 @@ static enum fs_status execute_consumer(struct step_ctx *ctx, struct api_reply *r
                                        struct err *err)
 {
     char origin[STREAM_NAME_BYTES];
-    enum fs_status status = ST_OK;
     bool is_proved = true;
     /* An interrupted run may have sent the create but not the delete. */
     if (!ctx->was_sent || check_new(ctx) != STEP_CHECK_YES) {
-        status = create_new(ctx, reply, err);
-        if (status == ST_OK && reply->code == JS_ERR_CONSUMER_EXISTS &&
-            step_has_planned(ctx, "ack_seq")) {
+        TRY(create_new(ctx, reply, err));
+        if (reply->code == JS_ERR_CONSUMER_EXISTS && step_has_planned(ctx, "ack_seq")) {
             return move_existing(ctx, reply, err);
         }
-        if (status != ST_OK || reply->outcome != OUTCOME_OK) {
-            return status;
+        if (reply->outcome != OUTCOME_OK) {
+            return ST_OK;
         }
         ctx->was_sent = true; /* pins the start sequence, even if the old consumer advances */
         struct json_span info = json_span_buf(&reply->body);
         is_proved = json_has(info, "delivered") && check_info(ctx, info) == STEP_CHECK_YES;
     }
+    enum fs_status status = ST_OK;
     /* The old consumer goes only once the new one exists, so one of them always has the position. A
      * crash in between leaves both, which can repeat deliveries but skips none. */
     if (step_planned_text(ctx, ORIGIN, origin, sizeof(origin))) {
@@ -263,7 +259,7 @@ static enum fs_status execute_consumer(struct step_ctx *ctx, struct api_reply *r
 
 static enum step_check check_consumer(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum step_check checked = check_new(ctx);
     bool is_unmoved = checked == STEP_CHECK_NO && !ctx->was_sent;
     if (!step_has_planned(ctx, ORIGIN) || (checked != STEP_CHECK_YES && !is_unmoved)) {
@@ -271,7 +267,6 @@ static enum step_check check_consumer(struct step_ctx *ctx)
     }
     enum step_check old = query_old(ctx, &reply);
     bool is_deleted = old == STEP_CHECK_NO && reply.code == JS_ERR_NO_CONSUMER;
-    api_reply_end(&reply);
     if (checked == STEP_CHECK_YES) {
         if (old == STEP_CHECK_YES) {
             return step_report(ctx, STEP_CHECK_NO, "the old consumer still exists");
@@ -304,12 +299,10 @@ static enum fs_status fill_consumer(struct step_ctx *ctx, struct strbuf *out, st
     if (done == NULL || !number_parse_u64(done, strlen(done), &number)) {
         return err_set(err, ST_NOT_FOUND, "the ack floor of %s is unknown", step->consumer);
     }
-    enum fs_status status = step_map_floor(ctx, number, &number, err);
-    if (status == ST_OK) {
-        number_print_u64(text, number);
-        status = journal_value(ctx->right.journal, step->id, "start_seq", text, err);
-    }
-    return status == ST_OK ? fill_start(ctx, text, out, err) : status;
+    TRY(step_map_floor(ctx, number, &number, err));
+    number_print_u64(text, number);
+    TRY(journal_value(ctx->right.journal, step->id, "start_seq", text, err));
+    return fill_start(ctx, text, out, err);
 }
 
 const struct step_ops step_ops_consumer = {

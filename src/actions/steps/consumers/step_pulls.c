@@ -88,20 +88,18 @@ static enum fs_status send_expired(struct wake_ctx *wake, const struct pull *pul
                                    struct json_span info)
 {
     struct step_ctx *ctx = wake->ctx;
-    struct strbuf body;
     enum fs_status status = wake->bulk == NULL ? bulk_open_writer(ctx->api, ctx->step->region, 1,
                                                                   &wake->bulk, &wake->err)
                                                : ST_OK;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     pull_put_expired(pull, info, &body);
-    if (status == ST_OK) {
-        status = body.has_failed ? err_set(&wake->err, ST_NO_MEMORY, "out of memory")
-                                 : bulk_pull_to(wake->bulk, wake->target, pull->consumer,
-                                                pull->inbox, body.text, &wake->err);
+    TRY(status);
+    if (body.has_failed) {
+        return err_no_memory(&wake->err);
     }
-    wake->woken += status == ST_OK ? 1 : 0;
-    strbuf_destroy(&body);
-    return status;
+    TRY(bulk_pull_to(wake->bulk, wake->target, pull->consumer, pull->inbox, body.text, &wake->err));
+    wake->woken++;
+    return ST_OK;
 }
 
 /* List the consumers into `now`, and wake clients. before: the first look's list, or NULL. */
@@ -110,8 +108,8 @@ static enum fs_status look(struct wake_ctx *wake, const struct strbuf *before, s
     struct step_ctx *ctx = wake->ctx;
     const struct plan_step *step = ctx->step;
     bool is_named = false; /* a consumer without a leader is left alone */
-    enum fs_status status =
-        api_list_consumers(ctx->api, step->region, wake->target, now, &is_named, &wake->err);
+    TRY(api_list_consumers(ctx->api, step->region, wake->target, now, &is_named, &wake->err));
+    enum fs_status status = ST_OK;
     for (size_t i = 0; status == ST_OK && i < wake->clients->count; i++) {
         const struct pull *pull = &wake->clients->rows[i];
         struct json_span info = find_consumer(now, pull->consumer);
@@ -129,10 +127,9 @@ static enum fs_status look(struct wake_ctx *wake, const struct strbuf *before, s
 
 static enum fs_status wake_clients(struct wake_ctx *wake)
 {
-    struct strbuf first, second;
-    struct nats_event *event = NULL;
-    strbuf_init(&first, alloc_heap());
-    strbuf_init(&second, alloc_heap());
+    AUTO_FREE struct nats_event *event = NULL;
+    TEXT_BUF(first);
+    TEXT_BUF(second);
     enum fs_status status = look(wake, NULL, &first);
     if (status == ST_OK && wake->doubt_ns > 0) {
         wait_sleep(wake->doubt_ns);
@@ -141,19 +138,15 @@ static enum fs_status wake_clients(struct wake_ctx *wake)
     if (status == ST_OK && wake->bulk != NULL) {
         status = bulk_take(wake->bulk, DENIAL_NS, &event, &wake->err);
         status = status == ST_TIMEOUT ? ST_OK : status;
-        free(event);
     }
     bulk_close(wake->bulk);
-    strbuf_destroy(&first);
-    strbuf_destroy(&second);
     return status;
 }
 
-static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply, struct err *)
 {
-    struct api_reply shard = {0};
+    API_REPLY(shard);
     const struct plan_step *step = ctx->step;
-    (void)err;
     struct wake_ctx wake = {.ctx = ctx,
                             .target = step->expect != NULL ? step->expect : step->stream,
                             .clients =
@@ -172,7 +165,6 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
                         wake.woken == 1 ? "" : "s");
     }
     free(wake.clients);
-    api_reply_end(&shard);
     return ST_OK;
 }
 
@@ -192,7 +184,7 @@ struct listen_ctx {
 /* Read the observer's status. False once further waiting is useless. */
 static bool may_wait(struct listen_ctx *listen)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_first = listen->seen_ns == 0;
     (void)read_key(listen->ctx, PULL_STATUS_KEY, &reply);
     struct json_span status = json_span_buf(&reply.body);
@@ -210,7 +202,6 @@ static bool may_wait(struct listen_ctx *listen)
     } else if (clock_mono_ns() - listen->seen_ns > WAIT_PULLS_SEEN.limit_ns) {
         listen->problem = "no observer listens to pull requests";
     }
-    api_reply_end(&reply);
     return listen->problem == NULL &&
            !(listen->is_observed && listen->at_ms - listen->since_ms > PERIOD_MS);
 }
@@ -219,8 +210,8 @@ static bool may_wait(struct listen_ctx *listen)
 static bool are_known(struct listen_ctx *listen, const char *account, const char *stream,
                       const struct strbuf *list)
 {
-    struct api_reply shard = {0};
-    struct pull_shard *clients = NULL;
+    API_REPLY(shard);
+    AUTO_FREE struct pull_shard *clients = NULL;
     bool is_known = true;
     for (struct json_list consumers = json_list(json_span_buf(list), "");
          is_known && json_list_object(&consumers);) {
@@ -236,8 +227,6 @@ static bool are_known(struct listen_ctx *listen, const char *account, const char
                        json_u64(json_span_buf(&shard.body), "since_ms") == listen->since_ms;
         }
     }
-    free(clients);
-    api_reply_end(&shard);
     return is_known;
 }
 
@@ -246,9 +235,8 @@ static bool await_stream(struct listen_ctx *listen, struct json_span row)
 {
     struct step_ctx *ctx = listen->ctx;
     char account[ACCOUNT_BYTES] = "", stream[PULL_NAME_BYTES] = "";
-    struct strbuf list;
     bool is_named = false, goes_on = true;
-    strbuf_init(&list, alloc_heap());
+    TEXT_BUF(list);
     (void)json_get_text(row, "account", account, sizeof(account));
     (void)json_get_text(row, "stream", stream, sizeof(stream));
     bool is_listed = api_list_consumers(api_in_account(ctx->api, account), ctx->step->region,
@@ -265,7 +253,6 @@ static bool await_stream(struct listen_ctx *listen, struct json_span row)
         wait_sleep(WAIT_PULLS_SEEN.pause_ns);
         goes_on = may_wait(listen) && !step_is_stopping(ctx);
     }
-    strbuf_destroy(&list);
     return goes_on && !step_is_stopping(ctx) &&
            clock_mono_ns() - listen->begin_ns < WAIT_PULLS_SEEN.limit_ns + PERIOD_MS * NS_PER_MS;
 }

@@ -11,7 +11,6 @@
 #include "actions/steps/step.h"
 #include "farshore/actions/pair_store.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/small_json.h"
 
@@ -35,9 +34,8 @@ static uint64_t boundary_of(struct step_ctx *ctx, const struct api_reply *reply)
 static enum step_check query_first(struct step_ctx *ctx, uint64_t *out)
 {
     const char *subject = JS_SUBJECT(JS_MSG_GET, ctx->step->stream);
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_UINT("seq", 1),
              JSON_SPAN("next_by_subj", json_get(step_body(ctx), "filter")));
     enum step_check checked =
@@ -45,18 +43,15 @@ static enum step_check query_first(struct step_ctx *ctx, uint64_t *out)
     bool is_known = checked == STEP_CHECK_YES || reply.code == JS_ERR_NO_MESSAGE;
     *out = checked == STEP_CHECK_YES ? json_u64(json_span_buf(&reply.body), "message.seq")
                                      : UINT64_MAX;
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
     return is_known ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
 }
 
 static enum step_check check_purged(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     uint64_t kept = json_u64(step_body(ctx), "seq"), first = 0;
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     uint64_t boundary = boundary_of(ctx, &reply);
-    api_reply_end(&reply);
     if (checked != STEP_CHECK_YES) {
         return STEP_CHECK_NO_RESPONSE;
     }

@@ -8,7 +8,6 @@
 #include "actions/steps/step.h"
 #include "actions/streams/stream_reader.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/util/small_json.h"
 
@@ -25,22 +24,19 @@ static enum fs_status create(struct repair *repair, const char *stream, const ch
 {
     struct step_ctx *ctx = repair->ctx;
     const struct api_reply *reply = repair->reply;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT("stream_name", stream), JSON_SPAN("config", config));
-    enum fs_status status = body.has_failed
-                                ? err_set(repair->err, ST_NO_MEMORY, "out of memory")
-                                : step_change(ctx, JS_SUBJECT(JS_DURABLE_CREATE, stream, name),
-                                              body.text, repair->reply, repair->err);
-    strbuf_destroy(&body);
-    if (status == ST_OK && reply->outcome != OUTCOME_OK) {
+    TRY(strbuf_check(&body, repair->err));
+    TRY(step_change(ctx, JS_SUBJECT(JS_DURABLE_CREATE, stream, name), body.text, repair->reply,
+                    repair->err));
+    if (reply->outcome != OUTCOME_OK) {
         bool may_pass = reply->outcome == OUTCOME_UNKNOWN || reply->is_unsent ||
                         reply->code == JS_ERR_NO_META_LEADER;
         return err_set(repair->err, may_pass ? ST_TIMEOUT : ST_REFUSED, "consumer %.200s: %.250s",
                        name, reply->text);
     }
-    repair->created += status == ST_OK ? 1 : 0;
-    return status;
+    repair->created++;
+    return ST_OK;
 }
 
 static bool ensure(void *context, const char *stream, const char *name, struct json_span config)
@@ -60,7 +56,7 @@ static enum fs_status repair_all(struct repair *repair, uint64_t last_seq)
     const struct plan_step *step = repair->ctx->step;
     struct stream_range range = {
         .region = step->region, .stream = step->stream, .first = 1, .last = last_seq};
-    struct stream_reader *reader = NULL;
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message;
     (void)json_get_i64(step_planned(repair->ctx, PLAN_SAMPLED_NS), "", &range.after_ns);
     enum fs_status status = stream_reader_open(&reader, repair->ctx->api, &range, repair->err);
@@ -70,7 +66,6 @@ static enum fs_status repair_all(struct repair *repair, uint64_t last_seq)
         repair->sessions += mqtt_read_session(record, ensure, repair) ? 1 : 0;
         status = repair->status;
     }
-    stream_reader_close(reader);
     status = status == ST_IO ? ST_TIMEOUT : status;
     return status == ST_END ? ST_OK : status;
 }
@@ -83,13 +78,13 @@ static enum fs_status execute_sessions(struct step_ctx *ctx, struct api_reply *r
     if (step_query_state(ctx, ctx->step->stream, &state) != STEP_CHECK_YES) {
         return err_set(err, ST_TIMEOUT, MQTT_SESSIONS ": %.300s", ctx->text);
     }
-    enum fs_status status = state.messages > 0 ? repair_all(&repair, state.last_seq) : ST_OK;
-    if (status == ST_OK) {
-        reply->code = 0;
-        (void)step_done(reply, "recently changed sessions: %zu; consumers that were missing: %zu",
-                        repair.sessions, repair.created);
+    if (state.messages > 0) {
+        TRY(repair_all(&repair, state.last_seq));
     }
-    return status;
+    reply->code = 0;
+    (void)step_done(reply, "recently changed sessions: %zu; consumers that were missing: %zu",
+                    repair.sessions, repair.created);
+    return ST_OK;
 }
 
 const struct step_ops step_ops_sessions = {.execute = execute_sessions};

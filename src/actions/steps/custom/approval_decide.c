@@ -17,8 +17,7 @@
 static enum fs_status report_ended(const struct approval_value *value, enum fs_status status,
                                    struct err *err)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (value->decision.state == APPROVAL_CLOSED) {
         strbuf_put(&text, "closed without a decision");
     } else {
@@ -26,7 +25,6 @@ static enum fs_status report_ended(const struct approval_value *value, enum fs_s
     }
     (void)err_set(err, status, "the last request (%.60s of %s) was %.300s", value->step, value->run,
                   text.text);
-    strbuf_destroy(&text);
     return status;
 }
 
@@ -38,11 +36,11 @@ static enum fs_status check_run_alive(struct api *api, const char *region, const
     uint64_t first_revision = 0;
     struct lock_view lock;
     do {
-        enum fs_status status = lock_read(api, region, run, &lock, err);
+        TRY(lock_read(api, region, run, &lock, err));
         first_revision = first_revision == 0 ? lock.revision : first_revision;
         bool is_renewed = lock.age_ns <= 2 * LOCK_BEAT_NS || lock.revision > first_revision;
-        if (status != ST_OK || (lock.state == LOCK_OURS && is_renewed)) {
-            return status;
+        if (lock.state == LOCK_OURS && is_renewed) {
+            return ST_OK;
         }
     } while ((lock.state == LOCK_OURS || lock.state == LOCK_SILENT) && wait_retry(&wait));
     if (lock.state == LOCK_SILENT) {
@@ -102,9 +100,7 @@ enum fs_status approval_find(struct api *api, const char *region, struct approva
         err_reset(err);
     }
     *out = entry.value;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(status);
     if (entry.revision == 0) {
         return err_set(err, ST_NOT_FOUND, "no run has asked for approval so far");
     }
@@ -157,7 +153,10 @@ static enum fs_status advance(struct decide_ctx *ctx, struct err *err)
     }
     status = approval_key_write(&ctx->key, &ctx->decided, &entry.revision, err);
     ctx->may_be_stored = ctx->may_be_stored || status == ST_OK || status == ST_TIMEOUT;
-    return status == ST_OK || status == ST_TIMEOUT ? ST_AGAIN : status;
+    if (status == ST_OK || status == ST_TIMEOUT) {
+        return ST_AGAIN;
+    }
+    return status;
 }
 
 enum fs_status approval_decide(struct api *api, const char *region,
@@ -170,17 +169,15 @@ enum fs_status approval_decide(struct api *api, const char *region,
     approval_phrase(request, decision->state, phrase);
     const struct permit_grounds grounds = {
         .sentence = phrase, .typed = typed, .reason = decision->reason};
-    enum fs_status status = approval_check_decision(request, decision, err);
-    status = status == ST_OK ? permit_make(&permit, &grounds, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(approval_check_decision(request, decision, err));
+    TRY(permit_make(&permit, &grounds, err));
     struct decide_ctx ctx = {.key = {api, find_region(api, region, request), permit},
                              .decided = *request};
     struct wait wait = wait_begin(WAIT_APPROVAL_ACKNOWLEDGED);
     ctx.decided.decision = *decision;
     ctx.decided.decision.at_ns = clock_wall_ns();
     ctx.decided.is_acknowledged = false;
+    enum fs_status status = ST_OK;
     while ((status = advance(&ctx, err)) == ST_AGAIN && wait_retry(&wait)) {
         err_reset(err);
     }

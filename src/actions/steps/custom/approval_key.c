@@ -10,7 +10,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 
 #define RESPONSE_NS (2 * NS_PER_S)
@@ -47,9 +46,8 @@ enum fs_status approval_key_write(const struct approval_key *key,
                                   struct err *err)
 {
     char expected[NUMBER_TEXT_BYTES];
-    struct api_reply reply = {0};
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(text);
     approval_value_print(value, &text);
     number_print_u64(expected, *revision);
     const struct nats_header header = {"Nats-Expected-Last-Subject-Sequence", expected};
@@ -60,16 +58,14 @@ enum fs_status approval_key_write(const struct approval_key *key,
                                         .header_count = 1,
                                         .wait_ns = RESPONSE_NS};
     enum fs_status status = text.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                ? err_no_memory(err)
                                 : api_publish(key->api, key->permit, &request, &reply, err);
     if (status == ST_OK && reply.outcome == OUTCOME_OK) {
         *revision = json_u64(json_span_buf(&reply.body), "seq");
     } else if (reply.code == JS_ERR_WRONG_LAST_SEQ || reply.code == JS_ERR_WRITE_IN_FLIGHT) {
         status = err_set(err, ST_AGAIN, "the key `approval` of FARSHORE_LOCK keeps changing");
     } else if (status == ST_OK) {
-        status = fail(&reply, "write", err);
+        TRY(fail(&reply, "write", err));
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&text);
     return status;
 }

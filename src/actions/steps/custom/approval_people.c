@@ -146,12 +146,11 @@ static void journal_operators(const struct run_options *options, size_t index)
     const struct journal_step *step =
         options->logged != NULL ? &options->logged->steps[index] : NULL;
     struct approval_operators operators;
-    struct strbuf text;
     if (step != NULL && step->state == STEP_DONE) {
         return;
     }
     approval_list_operators(options, step, &operators);
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     struct json_out json = json_out(&text);
     json_open(&json, NULL, '[');
     for (size_t i = 0; i < operators.count; i++) {
@@ -162,7 +161,6 @@ static void journal_operators(const struct run_options *options, size_t index)
         (void)journal_value(options->journal, options->steps[index].id, OPERATORS_VALUE, text.text,
                             NULL);
     }
-    strbuf_destroy(&text);
 }
 
 void approval_journal_operators(const struct run_options *options)

@@ -44,14 +44,12 @@ static void copy_shortened(char *out, size_t out_bytes, const char *text)
 
 static void print_phases(const struct phases *phases, char out[APPROVAL_TEXT_BYTES])
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (uint32_t i = 0; i < phases->count; i++) {
         strbuf_put(&text, i > 0 ? ", " : "");
         phase_put_label(phases, phases->order[i], &text);
     }
     copy_shortened(out, APPROVAL_TEXT_BYTES, text.text);
-    strbuf_destroy(&text);
 }
 
 static void describe_steps(const struct journal_state *logged, size_t own,
@@ -95,40 +93,35 @@ static void describe_run(const struct journal_head *head, struct approval_value 
 static void describe_prompt(const struct plan_step *step, struct approval_value *out)
 {
     const char *const values[] = {out->run, out->verb, out->from, out->to, custom_step_name(step)};
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     (void)json_get_text(json_span_text(step->body), "prompt", out->prompt, sizeof(out->prompt));
     placeholders_fill(out->prompt, values, &text);
     if (!text.has_failed) {
         copy_shortened(out->prompt, sizeof(out->prompt), text.text);
     }
-    strbuf_destroy(&text);
 }
 
 enum fs_status approval_request_make(const struct run_options *options,
                                      const struct plan_step *step, struct approval_value *out,
                                      struct err *err)
 {
-    struct journal_state *logged = NULL;
+    AUTO(journal_state_free_at) struct journal_state *logged = NULL;
     size_t index = (size_t)(step - options->steps);
     uint64_t id = 0;
     *out = (struct approval_value){0};
     if (getentropy(&id, sizeof(id)) != 0) {
         return err_set_errno(err, ST_IO, errno, "cannot create an id for the approval request");
     }
-    enum fs_status status = journal_read(journal_path(options->journal), &logged, err);
-    if (status == ST_OK && (logged->broken_line != 0 || index >= logged->step_count)) {
-        status =
-            err_set(err, ST_CORRUPT, "the journal %s is damaged", journal_path(options->journal));
+    TRY(journal_read(journal_path(options->journal), &logged, err));
+    if (logged->broken_line != 0 || index >= logged->step_count) {
+        return err_set(err, ST_CORRUPT, "the journal %s is damaged",
+                       journal_path(options->journal));
     }
-    if (status == ST_OK) {
-        (void)snprintf(out->id, sizeof(out->id), "%016" PRIx64, id);
-        text_copy(out->step, sizeof(out->step), step->id);
-        describe_run(&logged->head, out);
-        describe_prompt(step, out);
-        describe_steps(logged, index, out);
-        approval_list_operators(options, &logged->steps[index], &out->operators);
-    }
-    journal_state_free(logged);
-    return status;
+    (void)snprintf(out->id, sizeof(out->id), "%016" PRIx64, id);
+    text_copy(out->step, sizeof(out->step), step->id);
+    describe_run(&logged->head, out);
+    describe_prompt(step, out);
+    describe_steps(logged, index, out);
+    approval_list_operators(options, &logged->steps[index], &out->operators);
+    return ST_OK;
 }

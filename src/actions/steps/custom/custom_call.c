@@ -24,8 +24,7 @@
 static void quote(char out[REDACT_BYTES], const struct custom_call *call, const char *text,
                   size_t length)
 {
-    struct strbuf masked;
-    strbuf_init(&masked, alloc_wiped());
+    SECRET_BUF(masked);
     for (size_t at = 0; at < length;) {
         size_t longest = 0;
         for (const char *const *secret = call->secrets; *secret != NULL; secret++) {
@@ -38,7 +37,6 @@ static void quote(char out[REDACT_BYTES], const struct custom_call *call, const 
         at += longest > 0 ? longest : 1;
     }
     redact_text(out, masked.text, masked.has_failed ? 0 : masked.length, call->secrets);
-    strbuf_destroy(&masked);
 }
 
 static void describe(char out[ERR_TEXT_BYTES], const char *what, const struct custom_call *call,
@@ -64,14 +62,13 @@ static struct program_end run_program(const struct custom_call *call, const char
                                        .timeout_ns = call->timeout_ns,
                                        .max_output_bytes = OUTPUT_BYTES,
                                        .is_job = true};
-    struct subprocess_result result;
+    AUTO(subprocess_result_end) struct subprocess_result result = {0};
     struct err why = {0};
     if (subprocess_run(&program, &result, &why) == ST_OK) {
         (void)snprintf(why.text, sizeof(why.text), "%s: succeeded", name);
     }
     describe(text, why.text, call, &result.output);
     const struct program_end end = {result.has_started, result.exit_status};
-    subprocess_result_end(&result);
     return end;
 }
 
@@ -106,7 +103,7 @@ static void take_response(const struct custom_call *call, const struct http_call
 static void run_http(const struct custom_call *call, struct api_reply *reply)
 {
     struct http_call_request request = call->http;
-    struct http_call_answer answer = {0};
+    AUTO(http_call_end) struct http_call_answer answer = {0};
     char reason[REDACT_BYTES];
     request.timeout_ns = call->timeout_ns;
     request.most_bytes = RESPONSE_BYTES;
@@ -125,7 +122,6 @@ static void run_http(const struct custom_call *call, struct api_reply *reply)
         (void)snprintf(reply->text, sizeof(reply->text), "%s: %s",
                        answer.is_unsent ? "the request was not sent" : "no response", reason);
     }
-    http_call_end(&answer);
 }
 
 void custom_call_run(const struct custom_call *call, struct api_reply *reply)

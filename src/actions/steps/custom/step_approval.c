@@ -137,39 +137,37 @@ static enum fs_status accept_decision(struct approval_wait *wait, struct api_rep
                                       struct err *err)
 {
     struct approval_value *request = &wait->request;
-    struct strbuf text;
     request->decision = wait->entry.value.decision;
     request->is_acknowledged = true;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     approval_value_print(request, &text);
-    enum fs_status status = text.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : journal_value(wait->ctx->right.journal, wait->ctx->step->id,
-                                                "decision", text.text, err);
-    if (status == ST_OK) {
-        (void)approval_key_write(&wait->key, request, &wait->entry.revision, NULL);
-        strbuf_reset(&text);
-        approval_put_decision(&request->decision, &text);
-        text_copy(reply->text, sizeof(reply->text), text.text);
-        reply->outcome =
-            request->decision.state == APPROVAL_REJECTED ? OUTCOME_REFUSED : OUTCOME_OK;
-    }
-    strbuf_destroy(&text);
-    return status;
+    TRY(strbuf_check(&text, err));
+    TRY(journal_value(wait->ctx->right.journal, wait->ctx->step->id, "decision", text.text, err));
+    (void)approval_key_write(&wait->key, request, &wait->entry.revision, NULL);
+    strbuf_reset(&text);
+    approval_put_decision(&request->decision, &text);
+    text_copy(reply->text, sizeof(reply->text), text.text);
+    reply->outcome = request->decision.state == APPROVAL_REJECTED ? OUTCOME_REFUSED : OUTCOME_OK;
+    return ST_OK;
+}
+
+static enum fs_status ask_for_decision(struct api_reply *reply, struct approval_wait *wait,
+                                       struct err *err)
+{
+    TRY(publish(wait, err));
+    TRY(await_change(wait, err));
+    TRY(check_decision(wait, err));
+    return accept_decision(wait, reply, err);
 }
 
 /* The `send` of api_pass(). Whatever goes wrong, the reply is a refusal that says so. */
-static enum fs_status ask_and_wait(void *context, struct api_reply *reply, struct err *unused)
+static enum fs_status ask_and_wait(void *context, struct api_reply *reply, struct err *)
 {
     struct approval_wait *wait = context;
     struct err err = {0};
-    (void)unused;
     wait->polls = step_wait(wait->ctx, WAIT_APPROVAL_DECIDED);
     wait->polls.time.limit_ns = wait->timeout_ns;
-    enum fs_status status = publish(wait, &err);
-    status = status == ST_OK ? await_change(wait, &err) : status;
-    status = status == ST_OK ? check_decision(wait, &err) : status;
-    status = status == ST_OK ? accept_decision(wait, reply, &err) : status;
+    enum fs_status status = ask_for_decision(reply, wait, &err);
     if (status != ST_OK) {
         reply->outcome = OUTCOME_REFUSED;
         text_copy(reply->text, sizeof(reply->text), err.text);
@@ -185,31 +183,25 @@ static enum fs_status request_approval(struct step_ctx *ctx, struct api_reply *r
     if (timeout_ms == 0 || timeout_ms > UINT32_MAX) {
         return err_set(err, ST_INVALID, "the approval step has no valid timeout");
     }
-    struct approval_wait *wait = calloc(1, sizeof(*wait));
+    AUTO_FREE struct approval_wait *wait = calloc(1, sizeof(*wait));
     if (wait == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     wait->ctx = ctx;
     wait->key = (struct approval_key){api_home(ctx->api), ctx->step->region, ctx->right.permit};
     wait->timeout_ns = (int64_t)timeout_ms * NS_PER_MS;
-    enum fs_status status = approval_request_make(ctx->options, ctx->step, &wait->request, err);
-    if (status == ST_OK) {
-        wait->request.at_ns = clock_wall_ns();
-        wait->request.expires_at_ns = wait->request.at_ns + wait->timeout_ns;
-        approval_value_print(&wait->request, &body);
-        const struct api_passing passing = {.region = ctx->step->region,
-                                            .subject = ctx->step->subject,
-                                            .body = body.text,
-                                            .send = ask_and_wait,
-                                            .context = wait};
-        status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                 : api_pass(&ctx->right, &passing, reply, err);
-    }
-    strbuf_destroy(&body);
-    free(wait);
-    return status;
+    TRY(approval_request_make(ctx->options, ctx->step, &wait->request, err));
+    wait->request.at_ns = clock_wall_ns();
+    wait->request.expires_at_ns = wait->request.at_ns + wait->timeout_ns;
+    approval_value_print(&wait->request, &body);
+    const struct api_passing passing = {.region = ctx->step->region,
+                                        .subject = ctx->step->subject,
+                                        .body = body.text,
+                                        .send = ask_and_wait,
+                                        .context = wait};
+    TRY(strbuf_check(&body, err));
+    return api_pass(&ctx->right, &passing, reply, err);
 }
 
 /* There is no check: an approval that an earlier process did not journal is never reused. */

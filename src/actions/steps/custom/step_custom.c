@@ -101,10 +101,9 @@ static enum step_check check_custom(struct step_ctx *ctx)
     return STEP_CHECK_NO_RESPONSE;
 }
 
-static enum fs_status send_call(void *context, struct api_reply *reply, struct err *err)
+static enum fs_status send_call(void *context, struct api_reply *reply, struct err *)
 {
     struct step_ctx *ctx = context;
-    (void)err;
     if (ctx->on_status != NULL) {
         ctx->on_status(ctx->listener, ctx->step->title);
     }
@@ -121,14 +120,14 @@ static enum fs_status execute_custom(struct step_ctx *ctx, struct api_reply *rep
                                         .body = ctx->step->body,
                                         .send = send_call,
                                         .context = ctx};
-    enum fs_status status = open_call(ctx, err);
-    status = status == ST_OK ? api_pass(&ctx->right, &passing, reply, err) : status;
-    if (status == ST_OK && decision_of(ctx) == CUSTOM_RUN_AGAIN) {
+    TRY(open_call(ctx, err));
+    TRY(api_pass(&ctx->right, &passing, reply, err));
+    if (decision_of(ctx) == CUSTOM_RUN_AGAIN) {
         step_note(ctx, "run again by %.64s: %.420s", operator_of(ctx), reply->text);
-    } else if (status == ST_OK) {
+    } else {
         step_note(ctx, "%s", reply->text);
     }
-    return status;
+    return ST_OK;
 }
 
 #define CUSTOM_OPS                                                                                 \

@@ -140,14 +140,11 @@ enum fs_status flip_changes_read(const char *body, struct flip_changes *out, str
 enum fs_status flip_changes_of_step(const struct plan_step *step, struct flip_changes *out,
                                     struct err *err)
 {
-    struct strbuf body;
     *out = (struct flip_changes){0};
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status = plan_fill(step->body != NULL ? step->body : "", step->values,
-                                      step->value_count, NULL, 0, &body, err);
-    status = status == ST_OK ? flip_changes_read(body.text, out, err) : status;
-    strbuf_destroy(&body);
-    return status;
+    TEXT_BUF(body);
+    TRY(plan_fill(step->body != NULL ? step->body : "", step->values, step->value_count, NULL, 0,
+                  &body, err));
+    return flip_changes_read(body.text, out, err);
 }
 
 void flip_change_free(struct record_change *change)

@@ -32,13 +32,11 @@ bool flip_has_same_values(const struct record_set *a, const struct record_set *b
 
 void flip_digest(const struct record_set *set, char out[FLIP_DIGEST_BYTES])
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_put_i64(&text, set->ttl_s);
     strbuf_put_char(&text, ' ');
     strbuf_put(&text, set->detail != NULL ? set->detail : "");
     plan_hash_text(&text, out);
-    strbuf_destroy(&text);
 }
 
 /* ---- entries ---- */
@@ -154,7 +152,6 @@ static void add_step(struct flip_history *history, const struct journal_state *l
                      const struct journal_step *step)
 {
     struct flip_changes changes;
-    struct strbuf text;
     for (size_t i = 0; i < step->value_count; i++) {
         if (text_equal(step->values[i].name, FLIP_HISTORY_VALUE)) {
             add_stored(history, json_span_text(step->values[i].json), add_by_time);
@@ -163,10 +160,9 @@ static void add_step(struct flip_history *history, const struct journal_state *l
     }
     /* 0.1.0 did not write that value, but its step has the sets as the plan read them. */
     if (flip_changes_of_step(&step->plan, &changes, NULL) == ST_OK) {
-        strbuf_init(&text, alloc_heap());
+        TEXT_BUF(text);
         flip_changes_print(&changes, changes.count, logged->head.run, logged->begun_at_ns, &text);
         add_stored(history, json_span_buf(&text), add_by_time);
-        strbuf_destroy(&text);
         flip_changes_free(&changes);
     }
 }
@@ -278,8 +274,7 @@ static bool is_among_newest(const struct flip_history *history, const struct fli
 
 void flip_history_print(const struct flip_history *history, struct strbuf *out)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (size_t depth = FLIP_HISTORY_DEPTH;
          depth > 0 && (text.length == 0 || text.length > FLIP_HISTORY_BYTES); depth /= 2) {
         strbuf_reset(&text);
@@ -293,14 +288,12 @@ void flip_history_print(const struct flip_history *history, struct strbuf *out)
     }
     strbuf_put(out, text.text);
     out->has_failed = out->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 /* ---- the shared copy ---- */
 
-static bool take_shared(void *context, const char *old, size_t old_bytes, struct strbuf *out)
+static bool take_shared(void *context, const char *old, size_t old_bytes, struct strbuf *)
 {
-    (void)out;
     flip_history_add(context, json_span(old, old_bytes));
     return false;
 }
@@ -319,11 +312,10 @@ enum fs_status flip_history_fetch(struct flip_history *history, struct api *api,
 static bool add_to_shared(void *context, const char *old, size_t old_bytes, struct strbuf *out)
 {
     const char *const *stored = context;
-    struct flip_history history = {0};
+    AUTO(flip_history_free) struct flip_history history = {0};
     flip_history_add(&history, json_span(old, old_bytes));
     flip_history_add(&history, json_span_text(*stored));
     flip_history_print(&history, out);
-    flip_history_free(&history);
     return true;
 }
 

@@ -203,9 +203,10 @@ static enum fs_status read_once(struct flip_ctx *flip, int64_t until_ns, struct 
     enum fs_status status = provider_read_until(flip->provider, until_ns, flip->changes.wanted,
                                                 flip->changes.count, &flip->sets, err);
     state_of(flip->ctx)->read_ns = clock_mono_ns();
-    return status == ST_OK && flip->sets.count != flip->changes.count
+    TRY(status);
+    return flip->sets.count != flip->changes.count
                ? err_set(err, ST_TIMEOUT, "the provider returned other records than requested")
-               : status;
+               : ST_OK;
 }
 
 /* A throttled read is retried when the provider allows; other failures with backoff. */
@@ -286,29 +287,24 @@ static enum fs_status begin(struct step_ctx *ctx, struct flip_ctx *out, struct e
 {
     const struct run_options *options = ctx->options;
     *out = (struct flip_ctx){.ctx = ctx};
-    enum fs_status status = flip_changes_read(ctx->body, &out->changes, err);
-    if (status == ST_OK) {
-        status = find_provider(options->providers, options->provider_count, &out->changes,
-                               &out->provider, err);
-    }
-    out->seen = status == ST_OK ? calloc(out->changes.count, sizeof(*out->seen)) : NULL;
-    if (status == ST_OK && out->seen == NULL) {
+    TRY(flip_changes_read(ctx->body, &out->changes, err));
+    TRY(find_provider(options->providers, options->provider_count, &out->changes, &out->provider,
+                      err));
+    out->seen = calloc(out->changes.count, sizeof(*out->seen));
+    if (out->seen == NULL) {
         end(out);
-        (void)err_set(err, ST_NO_MEMORY, "out of memory");
-        return ST_NO_MEMORY;
+        return err_no_memory(err);
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- the journal and the history ---- */
 
 static void journal_string(struct step_ctx *ctx, const char *name, const char *text)
 {
-    struct strbuf json;
-    strbuf_init(&json, alloc_heap());
+    TEXT_BUF(json);
     strbuf_put_json(&json, text);
     (void)step_keep(ctx, name, json.text, NULL);
-    strbuf_destroy(&json);
 }
 
 /* Read a string that journal_string() stored. */
@@ -345,7 +341,6 @@ static void remember_sets(struct flip_ctx *flip)
 {
     const struct flip_changes seen = {.rows = flip->seen, .provider = flip->changes.provider};
     char run[JOURNAL_RUN_BYTES];
-    struct strbuf stored;
     if (flip->unrestored != NULL) {
         journal_string(flip->ctx, UNRESTORED, flip->unrestored);
     }
@@ -353,19 +348,17 @@ static void remember_sets(struct flip_ctx *flip)
         return; /* a switch has a step of its own, and changes no record */
     }
     name_run(flip->ctx, run);
-    strbuf_init(&stored, alloc_heap());
+    TEXT_BUF(stored);
     flip_changes_print(&seen, flip->open, run, clock_wall_ns(), &stored);
     store_history(flip->ctx, &stored);
-    strbuf_destroy(&stored);
 }
 
 /* Only right after our own request: a resumed run could read another person's edits. */
 static void remember_results(struct flip_ctx *flip)
 {
-    struct flip_history history = {0};
-    struct strbuf stored;
+    AUTO(flip_history_free) struct flip_history history = {0};
     flip_history_add(&history, json_span_text(step_own_value(flip->ctx, FLIP_HISTORY_VALUE)));
-    char (*digests)[FLIP_DIGEST_BYTES] = calloc(history.count + 1, sizeof(*digests));
+    AUTO_FREE char (*digests)[FLIP_DIGEST_BYTES] = calloc(history.count + 1, sizeof(*digests));
     for (size_t i = 0; digests != NULL && i < history.count; i++) {
         const struct record_set *set = &history.entries[i].change.before;
         for (size_t k = 0; k < flip->sets.count; k++) {
@@ -376,14 +369,11 @@ static void remember_results(struct flip_ctx *flip)
             }
         }
     }
-    strbuf_init(&stored, alloc_heap());
+    TEXT_BUF(stored);
     flip_history_print(&history, &stored);
     if (history.count > 0) {
         store_history(flip->ctx, &stored);
     }
-    strbuf_destroy(&stored);
-    free((void *)digests);
-    flip_history_free(&history);
 }
 
 /* ---- checking ---- */
@@ -474,8 +464,10 @@ static enum step_check check_flipped(struct step_ctx *ctx)
     if (clock_mono_ns() >= state->poll_ns) {
         poll_provider(&flip);
     }
-    enum step_check checked =
-        state->checked == STEP_CHECK_YES ? check_served(&flip) : state->checked;
+    enum step_check checked = state->checked;
+    if (checked == STEP_CHECK_YES) {
+        checked = check_served(&flip);
+    }
     /* Propagation counts as progress, so a written change gets more time than a lost one. */
     ctx->progress +=
         state->is_written && clock_mono_ns() - state->written_ns < SPREAD_MOST_NS ? 1 : 0;
@@ -489,27 +481,19 @@ static enum step_check check_flipped(struct step_ctx *ctx)
 static enum fs_status copy_zone(struct flip_ctx *flip, struct err *err)
 {
     struct step_ctx *ctx = flip->ctx;
-    struct snapshot_file *file = NULL;
-    struct strbuf zone;
+    AUTO(snapshot_file_close_at) struct snapshot_file *file = NULL;
     char name[96], path[PATH_MAX], hash[SNAPSHOT_HASH_BYTES];
     int64_t bytes = 0;
     (void)snprintf(name, sizeof(name), "zone.%.64s", flip->changes.provider);
     snapshot_place(ctx, name, path);
-    strbuf_init(&zone, alloc_heap());
-    enum fs_status status = provider_snapshot(flip->provider, &zone, err);
-    if (status == ST_OK) {
-        status = snapshot_file_make(&file, path, 2 * (int64_t)zone.length, err);
-    }
-    status = status == ST_OK ? snapshot_file_put(file, zone.text, zone.length, err) : status;
-    status = status == ST_OK ? snapshot_file_keep(file, hash, &bytes, err) : status;
-    if (status == ST_OK) {
-        const char *note =
-            JSON_BODY(JSON_TEXT("file", name), JSON_INT("bytes", bytes), JSON_TEXT("sha256", hash));
-        status = step_keep(ctx, ZONE, note, err);
-    }
-    snapshot_file_close(file);
-    strbuf_destroy(&zone);
-    return status;
+    TEXT_BUF(zone);
+    TRY(provider_snapshot(flip->provider, &zone, err));
+    TRY(snapshot_file_make(&file, path, 2 * (int64_t)zone.length, err));
+    TRY(snapshot_file_put(file, zone.text, zone.length, err));
+    TRY(snapshot_file_keep(file, hash, &bytes, err));
+    const char *note =
+        JSON_BODY(JSON_TEXT("file", name), JSON_INT("bytes", bytes), JSON_TEXT("sha256", hash));
+    return step_keep(ctx, ZONE, note, err);
 }
 
 /* Back up the zone once per run, for a manual restore. A failure does not stop the flip: the
@@ -580,40 +564,35 @@ static enum fs_status send_change(struct flip_ctx *flip, struct api_reply *reply
 {
     struct step_ctx *ctx = flip->ctx;
     int64_t until_ns = clock_mono_ns() + LIMITS_MOST_NS;
-    struct strbuf request;
-    strbuf_init(&request, alloc_heap());
+    TEXT_BUF(request);
     write_note(flip);
-    enum fs_status status =
-        provider_print(flip->provider, flip->changes.rows, flip->open, flip->note, &request, err);
+    TRY(provider_print(flip->provider, flip->changes.rows, flip->open, flip->note, &request, err));
     const struct api_passing passing = {.region = ctx->step->region,
                                         .subject = flip->changes.provider,
                                         .body = request.text,
                                         .send = swap,
                                         .context = flip};
-    while (status == ST_OK) {
+    for (;;) {
         *reply = (struct api_reply){0};
-        status = api_pass(&ctx->right, &passing, reply, err);
-        if (status != ST_OK || flip->retry_ns == 0) {
+        TRY(api_pass(&ctx->right, &passing, reply, err));
+        if (flip->retry_ns == 0) {
             break;
         }
-        status = await_rate_limit(flip, until_ns, reply->text, err);
-        status = status == ST_OK ? recheck_guards(ctx, err) : status;
+        TRY(await_rate_limit(flip, until_ns, reply->text, err));
+        TRY(recheck_guards(ctx, err));
     }
-    strbuf_destroy(&request);
     /* A refusal changed nothing. Returning an error keeps the step unsent, so a run with no other
      * change can start over. */
-    return status == ST_OK && reply->outcome == OUTCOME_REFUSED
+    return reply->outcome == OUTCOME_REFUSED
                ? err_set(err, reply->is_unsent ? ST_TIMEOUT : ST_REFUSED, "%s", reply->text)
-               : status;
+               : ST_OK;
 }
 
 static enum fs_status execute_flip(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct flip_ctx flip;
-    enum fs_status status = begin(ctx, &flip, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(begin(ctx, &flip, err));
+    enum fs_status status = ST_OK;
     switch (read_records(&flip)) {
     case FOUND_AFTER: /* still propagating: send nothing, and keep polling */
         reply->outcome = OUTCOME_UNKNOWN;
@@ -623,7 +602,9 @@ static enum fs_status execute_flip(struct step_ctx *ctx, struct api_reply *reply
         save_zone(&flip);
         remember_sets(&flip);
         status = state_of(ctx)->has_waited ? recheck_guards(ctx, err) : ST_OK;
-        status = status == ST_OK ? send_change(&flip, reply, err) : status;
+        if (status == ST_OK) {
+            status = send_change(&flip, reply, err);
+        }
         break;
     case FOUND_OTHER:
         status = err_set(err, ST_REFUSED, "%s; nothing was sent", ctx->text);
@@ -652,12 +633,10 @@ enum fs_status flip_print(const struct plan_step *step, const struct run_provide
 {
     struct flip_changes changes = {0};
     struct provider *provider = NULL;
-    enum fs_status status = flip_changes_of_step(step, &changes, err);
-    status = status == ST_OK ? find_provider(providers, count, &changes, &provider, err) : status;
-    if (status == ST_OK) {
-        status = provider_print(provider, changes.rows, changes.count,
-                                "farshore {run} epoch={epoch} by {operator}", out, err);
-        flip_changes_free(&changes);
-    }
+    TRY(flip_changes_of_step(step, &changes, err));
+    TRY(find_provider(providers, count, &changes, &provider, err));
+    enum fs_status status = provider_print(provider, changes.rows, changes.count,
+                                           "farshore {run} epoch={epoch} by {operator}", out, err);
+    flip_changes_free(&changes);
     return status;
 }

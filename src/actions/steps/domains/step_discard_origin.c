@@ -12,27 +12,25 @@
 /* A later step may have created a mirror under the name. */
 static enum step_check check_dropped(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_info info;
     enum step_check checked = step_query_info(ctx, ctx->step->stream, &reply, &info);
     if (reply.code == JS_ERR_NO_STREAM || info.config.is_mirror) {
         checked = step_report(ctx, STEP_CHECK_YES, "the old origin is deleted");
     } else if (checked == STEP_CHECK_YES) {
-        checked = step_report(ctx, STEP_CHECK_NO, "the old origin still exists");
+        return step_report(ctx, STEP_CHECK_NO, "the old origin still exists");
     }
-    api_reply_end(&reply);
     return checked;
 }
 
 static enum fs_status check_successor_gone(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     int64_t promoted_ns = INT64_MAX;
     enum step_check checked = step_query_expected(ctx, &reply);
     (void)json_get_i64(step_planned(ctx, PROMOTED_AT), "", &promoted_ns);
     bool is_gone = reply.code == JS_ERR_NO_STREAM || step_info_of(&reply).created_ns > promoted_ns;
-    api_reply_end(&reply);
     if (is_gone) {
         return ST_OK;
     }
@@ -51,18 +49,18 @@ static enum fs_status execute_drop(struct step_ctx *ctx, struct api_reply *reply
                                  .subjects = json_span_text(subjects),
                                  .reservation = PAIR_RELEASE};
     struct snapshot_note note;
-    enum fs_status status = check_successor_gone(ctx, err);
-    if (status == ST_OK && step_value(ctx, "snapshot") != NULL) {
-        status = snapshot_find(ctx, &note, err);
-        status = status == ST_OK ? snapshot_verify(&note, err) : status;
+    TRY(check_successor_gone(ctx, err));
+    if (step_value(ctx, "snapshot") != NULL) {
+        TRY(snapshot_find(ctx, &note, err));
+        TRY(snapshot_verify(&note, err));
     }
     /* The reservation goes first: a resume after the delete finds the step done, and a reservation
      * that stayed would keep the owner from creating the stream again. */
-    if (status == ST_OK && subjects != NULL) {
+    if (subjects != NULL) {
         pair_store_change(ctx->api, &ctx->right, ctx->step->region, &change, 1);
     }
-    status = status == ST_OK ? step_prove(ctx, reply, err) : status;
-    return status == ST_OK && reply->outcome == OUTCOME_OK ? step_send(ctx, reply, err) : status;
+    TRY(step_prove(ctx, reply, err));
+    return reply->outcome == OUTCOME_OK ? step_send(ctx, reply, err) : ST_OK;
 }
 
 const struct step_ops step_ops_discard_origin = {

@@ -68,7 +68,7 @@ static void request_link_servers(const struct step_ctx *ctx, struct link_servers
 {
     struct json_span step = step_body(ctx);
     char region[STREAM_NAME_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     link->was_requested = true;
     if (!json_get_text(step, "other_region", region, sizeof(region)) ||
         !json_get_text(step, "other_domain", link->domain, sizeof(link->domain))) {
@@ -83,7 +83,6 @@ static void request_link_servers(const struct step_ctx *ctx, struct link_servers
     if (api_read(ctx->api, &request, &reply, NULL) == ST_OK && reply.body.text != NULL) {
         strbuf_put(&link->replies, reply.body.text);
     }
-    api_reply_end(&reply);
 }
 
 /* The meta leader also names the servers that are slow to reply. */
@@ -127,7 +126,7 @@ static enum fs_status kick(struct round *round, const char *server, struct json_
 {
     struct step_ctx *ctx = round->ctx;
     char name[STREAM_NAME_BYTES] = "";
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     if (!json_get_text(connection, "name", name, sizeof(name)) || name[0] == '\0') {
         (void)json_get_text(connection, "ip", name, sizeof(name));
     }
@@ -148,7 +147,6 @@ static enum fs_status kick(struct round *round, const char *server, struct json_
     }
     ctx->was_sent = ctx->was_sent || status == ST_OK;
     note_client(round, name);
-    api_reply_end(&reply);
     return status;
 }
 
@@ -156,7 +154,6 @@ static enum fs_status kick(struct round *round, const char *server, struct json_
 static enum fs_status kick_listed(struct round *round, struct json_span answer)
 {
     char id[STREAM_NAME_BYTES];
-    enum fs_status status = ST_OK;
     if (!json_is_text(answer, "server.domain", round->domain) || !json_has(answer, "data") ||
         !json_get_text(answer, "server.id", id, sizeof(id)) || id[0] == '\0' ||
         id[strspn(id, "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567")] != '\0') {
@@ -164,17 +161,16 @@ static enum fs_status kick_listed(struct round *round, struct json_span answer)
     }
     round->servers++;
     round->has_more = round->has_more || json_u64(answer, "data.total") > LISTED_MOST;
-    for (struct json_list rows = json_list(answer, "data.connections");
-         status == ST_OK && json_list_object(&rows);) {
-        status = kick(round, id, rows.item);
+    for (struct json_list rows = json_list(answer, "data.connections"); json_list_object(&rows);) {
+        TRY(kick(round, id, rows.item));
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status kick_account(struct round *round, struct json_span key)
 {
     struct step_ctx *ctx = round->ctx;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *body = JSON_BODY(JSON_SPAN("acc", key), JSON_TEXT("domain", round->domain),
                                  JSON_UINT("limit", LISTED_MOST));
     const struct api_request request = {.region = ctx->step->region,
@@ -187,29 +183,27 @@ static enum fs_status kick_account(struct round *round, struct json_span key)
     round->servers = 0;
     for (struct json_lines lines = json_lines(json_span_buf(&reply.body));
          status == ST_OK && json_lines_next(&lines);) {
-        status = kick_listed(round, lines.item);
+        TRY(kick_listed(round, lines.item));
     }
-    if (status == ST_OK && round->servers == 0) {
-        status = err_set(round->err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,
-                         "no server of the JetStream domain %.100s has listed its clients%s%.250s",
-                         round->domain, reply.text[0] != '\0' ? ": " : "", reply.text);
+    TRY(status);
+    if (round->servers == 0) {
+        TRY(err_set(round->err, reply.is_denied ? ST_REFUSED : ST_TIMEOUT,
+                    "no server of the JetStream domain %.100s has listed its clients%s%.250s",
+                    round->domain, reply.text[0] != '\0' ? ": " : "", reply.text));
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status kick_all(struct step_ctx *ctx, struct link_servers *link, struct round *round,
                                struct err *err)
 {
     struct json_span body = step_body(ctx);
-    enum fs_status status = ST_OK;
     *round = (struct round){.ctx = ctx, .link = link, .err = err};
     (void)json_get_text(body, "domain", round->domain, sizeof(round->domain));
-    for (struct json_list keys = json_list(body, "accounts");
-         status == ST_OK && json_list_string(&keys);) {
-        status = kick_account(round, keys.item);
+    for (struct json_list keys = json_list(body, "accounts"); json_list_string(&keys);) {
+        TRY(kick_account(round, keys.item));
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status describe(const struct round *first, const struct round *last,
@@ -235,9 +229,9 @@ static enum fs_status kick_until_gone(struct step_ctx *ctx, struct link_servers 
     uint64_t wait_s = step_planned_u64(ctx, PLAN_WAIT_S);
     struct wait wait = wait_begin(WAIT_CLIENTS_GONE);
     struct round first;
-    enum fs_status status = kick_all(ctx, link, &first, err);
+    TRY(kick_all(ctx, link, &first, err));
     struct round last = first;
-    for (bool is_over = false; status == ST_OK && last.clients > 0 && !is_over;) {
+    for (bool is_over = false; last.clients > 0 && !is_over;) {
         if (step_is_stopping(ctx)) {
             return err_set(err, ST_REFUSED, "stopped while clients were connected to %.60s",
                            ctx->step->region);
@@ -246,9 +240,9 @@ static enum fs_status kick_until_gone(struct step_ctx *ctx, struct link_servers 
         /* The round that follows the expiry only shows who came back in spite of it. */
         is_over = (uint64_t)(wait_elapsed_ns(&wait) / NS_PER_S) > wait_s;
         wait_sleep(last.has_more ? 0 : wait.time.pause_ns);
-        status = kick_all(ctx, link, &last, err);
+        TRY(kick_all(ctx, link, &last, err));
     }
-    return status == ST_OK ? describe(&first, &last, reply) : status;
+    return describe(&first, &last, reply);
 }
 
 static enum fs_status execute_disconnect(struct step_ctx *ctx, struct api_reply *reply,

@@ -18,7 +18,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
@@ -123,26 +122,25 @@ static enum fs_status purge_filter(const struct moving *moving, struct json_span
                                    struct json_span filter, uint64_t floor)
 {
     struct step_ctx *ctx = moving->ctx;
-    struct strbuf body;
-    enum fs_status status =
-        json_u64(config, "max_deliver") > 0 ? spare_undone(moving, filter, &floor) : ST_OK;
-    if (status != ST_OK || floor == 0) { /* the servers take "seq":1 for no limit */
-        return status;
+    if (json_u64(config, "max_deliver") > 0) {
+        TRY(spare_undone(moving, filter, &floor));
     }
-    strbuf_init(&body, alloc_heap());
+    if (floor == 0) { /* the servers take "seq":1 for no limit */
+        return ST_OK;
+    }
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_IF(filter.length > 0, JSON_SPAN("filter", filter)),
              JSON_UINT("seq", floor + 1));
-    status = body.has_failed ? err_set(moving->err, ST_NO_MEMORY, "out of memory")
-                             : step_change(ctx, JS_SUBJECT(JS_STREAM_PURGE, ctx->step->stream),
-                                           body.text, moving->reply, moving->err);
-    strbuf_destroy(&body);
-    if (status == ST_OK && moving->reply->outcome != OUTCOME_OK) {
+    TRY(strbuf_check(&body, moving->err));
+    TRY(step_change(ctx, JS_SUBJECT(JS_STREAM_PURGE, ctx->step->stream), body.text, moving->reply,
+                    moving->err));
+    if (moving->reply->outcome != OUTCOME_OK) {
         return err_set(moving->err,
                        moving->reply->outcome == OUTCOME_UNKNOWN ? ST_TIMEOUT : ST_REFUSED,
                        "cannot purge the finished jobs of %.100s: %.300s", ctx->step->stream,
                        moving->reply->text);
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status purge_finished(const struct moving *moving, struct json_span config,
@@ -151,12 +149,11 @@ static enum fs_status purge_finished(const struct moving *moving, struct json_sp
     if (!json_has(config, "filter_subjects")) {
         return purge_filter(moving, config, json_get(config, "filter_subject"), floor);
     }
-    enum fs_status status = ST_OK;
     for (struct json_list filters = json_list(config, "filter_subjects");
-         status == ST_OK && json_list_string(&filters);) {
-        status = purge_filter(moving, config, filters.item, floor);
+         json_list_string(&filters);) {
+        TRY(purge_filter(moving, config, filters.item, floor));
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- the step ---- */
@@ -244,14 +241,12 @@ static void describe(const struct totals *totals, struct strbuf *out)
 static enum fs_status work_on_row(struct step_ctx *ctx, struct json_span row, void *context,
                                   struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct moving own = *(const struct moving *)context;
     own.ctx = ctx;
     own.reply = &reply;
     own.err = err;
-    enum fs_status status = own.work(&own, row);
-    api_reply_end(&reply);
-    return status;
+    return own.work(&own, row);
 }
 
 static enum fs_status for_each(struct moving *moving, struct json_span rows,
@@ -267,22 +262,16 @@ static enum fs_status move_all(struct moving *moving, struct json_span planned)
 {
     struct step_ctx *ctx = moving->ctx;
     struct json_out *prepared = &moving->totals->prepared;
-    struct strbuf consumers;
-    enum fs_status status = for_each(moving, planned, pause_old);
+    TRY(for_each(moving, planned, pause_old));
     moving->acks = wait_begin(WAIT_MOVED_ACKS);
-    strbuf_init(&consumers, alloc_heap());
+    TEXT_BUF(consumers);
     *prepared = json_out(&consumers);
     json_open(prepared, NULL, '[');
-    status = status == ST_OK ? for_each(moving, planned, prepare) : status;
+    TRY(for_each(moving, planned, prepare));
     json_close(prepared, ']');
-    if (status == ST_OK) {
-        status = consumers.has_failed ? err_set(moving->err, ST_NO_MEMORY, "out of memory")
-                                      : step_adopt_all(ctx, ctx->step->stream,
-                                                       json_span_buf(&consumers), moving->err);
-    }
-    status = status == ST_OK ? for_each(moving, json_span_buf(&consumers), count_changed) : status;
-    strbuf_destroy(&consumers);
-    return status;
+    TRY(strbuf_check(&consumers, moving->err));
+    TRY(step_adopt_all(ctx, ctx->step->stream, json_span_buf(&consumers), moving->err));
+    return for_each(moving, json_span_buf(&consumers), count_changed);
 }
 
 static enum fs_status execute_move_consumers(struct step_ctx *ctx, struct api_reply *reply,
@@ -290,7 +279,6 @@ static enum fs_status execute_move_consumers(struct step_ctx *ctx, struct api_re
 {
     struct totals totals = {.mutex = PTHREAD_MUTEX_INITIALIZER};
     struct moving moving = {.ctx = ctx, .reply = reply, .err = err, .totals = &totals};
-    struct strbuf text;
     enum fs_status status = read_streams(&moving);
     if (status == ST_OK) {
         status = move_all(&moving, json_get(step_body(ctx), "consumers"));
@@ -298,11 +286,10 @@ static enum fs_status execute_move_consumers(struct step_ctx *ctx, struct api_re
     if (status != ST_OK && status != ST_END) {
         return status;
     }
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     describe(&totals, &text);
     text_copy(reply->text, sizeof(reply->text),
               status == ST_END ? "the old stream is already deleted" : text.text);
-    strbuf_destroy(&text);
     reply->outcome = OUTCOME_OK;
     reply->code = 0;
     return ST_OK;

@@ -104,7 +104,7 @@ static void take_report(const struct step_ctx *ctx, struct json_span report,
 static void query_reports(struct step_ctx *ctx, size_t awaited, struct server_names *heard,
                           struct origin_replicas *out)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *body =
         JSON_BODY(JSON_SPAN("cluster", json_get(step_planned(ctx, PLAN_ORIGIN), "region")),
                   JSON_TEXT("account", plan_step_key(ctx->step)), JSON_BOOL("streams", true),
@@ -123,7 +123,6 @@ static void query_reports(struct step_ctx *ctx, size_t awaited, struct server_na
             take_report(ctx, lines.item, heard, out);
         }
     }
-    api_reply_end(&reply);
 }
 
 /* A server that reports no replica has none, so only the other servers can have the missing ones. */
@@ -147,10 +146,9 @@ static bool is_quorum(const struct step_ctx *ctx, const struct origin_replicas *
 enum step_check origin_query_replicas(struct step_ctx *ctx, struct origin_replicas *out)
 {
     struct server_names heard = {0};
-    struct api_reply leader = {0};
+    API_REPLY(leader);
     struct json_span meta = step_query_meta(ctx, &leader);
     add_heard(ctx, meta, &heard);
-    api_reply_end(&leader);
     if (meta.length == 0) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "the meta leader does not respond");
     }
@@ -173,7 +171,7 @@ enum step_check origin_query_replicas(struct step_ctx *ctx, struct origin_replic
 /* A late server may still answer for a stream that it leads, such as one with a single replica. */
 static void query_late_leader(struct step_ctx *ctx, struct origin_replicas *replicas)
 {
-    struct api_reply info = {0};
+    API_REPLY(info);
     if (step_query_stream(ctx, ctx->step->stream, &info) == STEP_CHECK_YES &&
         json_is_text(json_span_buf(&info.body), "cluster.leader", replicas->late)) {
         add_name(&replicas->responding, replicas->late);
@@ -181,7 +179,6 @@ static void query_late_leader(struct step_ctx *ctx, struct origin_replicas *repl
         replicas->is_quorum = is_quorum(ctx, replicas);
         replicas->may_be_cut_off = may_be_cut_off(ctx, replicas);
     }
-    api_reply_end(&info);
 }
 
 enum step_check origin_query_fenced(struct step_ctx *ctx, struct origin_replicas *replicas)

@@ -72,9 +72,8 @@ static enum fs_status close_consumer(struct step_ctx *ctx, struct json_span row,
         *busy += is_busy ? 1 : 0;
         return ST_OK;
     }
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     json_text(&out, "stream_name", ctx->step->stream);
     json_text(&out, "action", "update");
@@ -87,8 +86,6 @@ static enum fs_status close_consumer(struct step_ctx *ctx, struct json_span row,
         status = step_change(ctx, subject, body.text, &reply, err);
     }
     *busy += is_settled(json_span_buf(&reply.body), row) ? 0 : 1;
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
     return status;
 }
 
@@ -104,8 +101,8 @@ static enum fs_status close_all(struct step_ctx *ctx, struct strbuf *list, struc
         return ST_AGAIN;
     }
     const struct step_rows rows = {json_span_buf(list), close_consumer, &busy, false};
-    enum fs_status status = step_each_row(ctx, &rows, err);
-    return status == ST_OK && busy > 0 ? ST_AGAIN : status;
+    TRY(step_each_row(ctx, &rows, err));
+    return busy > 0 ? ST_AGAIN : ST_OK;
 }
 
 /* ---- ack floors ---- */
@@ -180,8 +177,7 @@ static enum fs_status execute_end_pulls(struct step_ctx *ctx, struct api_reply *
         return step_done(reply, "no consumer has a leader, so no pull request is waiting");
     }
     struct wait wait = step_wait(ctx, WAIT_PULLS_EXPIRED);
-    struct strbuf list;
-    strbuf_init(&list, alloc_heap());
+    TEXT_BUF(list);
     enum fs_status status = close_all(ctx, &list, err);
     if (status == ST_AGAIN && waits) {
         step_show_status(ctx, "waiting up to 35 s for the pull requests of %.200s to expire",
@@ -192,13 +188,12 @@ static enum fs_status execute_end_pulls(struct step_ctx *ctx, struct api_reply *
     }
     bool has_pulls = status == ST_AGAIN;
     status = has_pulls ? ST_OK : status;
-    if (status == ST_OK && waits) {
-        status = step_is_stopping(ctx) ? err_set(err, ST_REFUSED, "the run was interrupted")
-                                       : keep_positions(ctx, json_span_buf(&list), err);
-    }
-    strbuf_destroy(&list);
-    if (status != ST_OK) {
-        return status;
+    TRY(status);
+    if (waits) {
+        if (step_is_stopping(ctx)) {
+            return err_set(err, ST_REFUSED, "the run was interrupted");
+        }
+        TRY(keep_positions(ctx, json_span_buf(&list), err));
     }
     return step_done(reply, "%s",
                      !waits      ? "the consumers refuse new pull requests"

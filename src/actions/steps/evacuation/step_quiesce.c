@@ -94,12 +94,10 @@ static enum step_check query_filled(struct step_ctx *ctx)
     if (step_value(ctx, STEP_DRAINED) == NULL) {
         return STEP_CHECK_NO;
     }
-    struct api_reply reply = {0};
-    enum step_check checked = step_query_expected(ctx, &reply) == STEP_CHECK_YES
-                                  ? step_check_of(!step_info_of(&reply).config.is_mirror)
-                                  : STEP_CHECK_NO_RESPONSE;
-    api_reply_end(&reply);
-    return checked;
+    API_REPLY(reply);
+    return step_query_expected(ctx, &reply) == STEP_CHECK_YES
+               ? step_check_of(!step_info_of(&reply).config.is_mirror)
+               : STEP_CHECK_NO_RESPONSE;
 }
 
 static enum step_check check_quiet(struct step_ctx *ctx)

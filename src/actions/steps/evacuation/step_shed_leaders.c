@@ -13,9 +13,8 @@ static bool relieve(const struct step_ctx *ctx, const struct origin_replicas *re
                     const char *subject)
 {
     const struct step_ops *ops = step_ops_of(DO_RELIEVE);
-    struct api_reply reply = {0};
-    struct strbuf name;
-    strbuf_init(&name, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(name);
     strbuf_put_json(&name, replicas->late);
     struct plan_step step = *ctx->step;
     step.kind = DO_RELIEVE;
@@ -24,24 +23,19 @@ static bool relieve(const struct step_ctx *ctx, const struct origin_replicas *re
     step.value_count = 1;
     const char *body =
         JSON_BODY(JSON_NESTED("placement", JSON_TEXT("preferred", replicas->successor)));
-    struct step_ctx own = *ctx;
+    AUTO(step_end) struct step_ctx own = *ctx;
     own.body = replicas->successor[0] != '\0' ? body : NULL;
     own.step = &step;
     own.api = api_for_step(ctx->api, DO_RELIEVE);
-    bool is_done = step_begin(&own, NULL) == ST_OK &&
-                   (ops->check(&own) == STEP_CHECK_YES ||
-                    (ops->execute(&own, &reply, NULL) == ST_OK && reply.is_confirmed));
-    step_end(&own);
-    api_reply_end(&reply);
-    strbuf_destroy(&name);
-    return is_done;
+    return step_begin(&own, NULL) == ST_OK &&
+           (ops->check(&own) == STEP_CHECK_YES ||
+            (ops->execute(&own, &reply, NULL) == ST_OK && reply.is_confirmed));
 }
 
-static enum fs_status execute_shed(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_shed(struct step_ctx *ctx, struct api_reply *reply, struct err *)
 {
     const char *stream = ctx->step->stream;
     struct origin_replicas replicas = {0};
-    (void)err;
     if (origin_query_replicas(ctx, &replicas) != STEP_CHECK_YES || replicas.late[0] == '\0' ||
         !replicas.is_quorum) {
         return step_done(reply, "no leader has to move");

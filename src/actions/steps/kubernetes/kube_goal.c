@@ -97,16 +97,13 @@ static bool read_saved(struct json_span object, char out[KUBE_POLICY_BYTES])
 static enum tri needs_pause(const struct kube_step *step, struct json_span object,
                             struct kube_goal *goal)
 {
-    struct strbuf patch, saved;
-    strbuf_init(&patch, alloc_heap());
-    strbuf_init(&saved, alloc_heap());
+    TEXT_BUF(patch);
+    TEXT_BUF(saved);
     bool is_needed = kube_put_pause(step, json_get(object, "spec"), &patch, &saved);
     bool fits = !patch.has_failed && !saved.has_failed && patch.length < sizeof(goal->spec) &&
                 saved.length < sizeof(goal->policy);
     text_copy(goal->spec, sizeof(goal->spec), fits ? patch.text : "");
     text_copy(goal->policy, sizeof(goal->policy), fits ? saved.text : "");
-    strbuf_destroy(&patch);
-    strbuf_destroy(&saved);
     if (!is_needed) {
         return TRI_NO;
     }
@@ -144,8 +141,7 @@ static void take_saved_limits(struct json_span object, struct json_span saved,
                                        "maxReplicaCount", "idleReplicaCount"};
     bool has_new_minimum =
         is_changed_since(object, "minReplicas") || is_changed_since(object, "minReplicaCount");
-    struct strbuf merged;
-    strbuf_init(&merged, alloc_heap());
+    TEXT_BUF(merged);
     struct json_out out = json_out_object(&merged);
     for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
         bool stays = has_new_minimum || is_changed_since(object, keys[i]);
@@ -159,18 +155,15 @@ static void take_saved_limits(struct json_span object, struct json_span saved,
     if (!merged.has_failed && merged.length < sizeof(goal->policy)) {
         text_copy(goal->policy, sizeof(goal->policy), merged.text);
     }
-    strbuf_destroy(&merged);
 }
 
 /* Fill the goal's pause from these annotations. False if it does not fit. */
 static bool take_keda_pause(struct json_span annotations, struct kube_goal *goal)
 {
-    struct strbuf pause;
-    strbuf_init(&pause, alloc_heap());
+    TEXT_BUF(pause);
     kube_put_keda_pause(annotations, &pause);
     bool fits = !pause.has_failed && pause.length < sizeof(goal->pause);
     text_copy(goal->pause, sizeof(goal->pause), fits ? pause.text : "");
-    strbuf_destroy(&pause);
     return fits;
 }
 

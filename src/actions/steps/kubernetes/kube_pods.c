@@ -89,8 +89,7 @@ static void explain_pod(struct json_span pod, struct strbuf *out)
 
 void kube_pods_explain(struct json_span list, char out[KUBE_CAUSE_BYTES])
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (struct json_list pods = json_list(list, "items");
          text.length == 0 && json_list_object(&pods);) {
         bool is_over = json_has(pods.item, "metadata.deletionTimestamp") ||
@@ -101,5 +100,4 @@ void kube_pods_explain(struct json_span list, char out[KUBE_CAUSE_BYTES])
         }
     }
     text_copy(out, KUBE_CAUSE_BYTES, text.text);
-    strbuf_destroy(&text);
 }

@@ -120,9 +120,8 @@ static void get(const struct step_ctx *ctx, const char *path, struct kube_respon
 static void update_cause(struct step_ctx *ctx, struct json_span workload)
 {
     struct step_kube *kube = step_kube_of(ctx);
-    struct kube_response response = {0};
-    struct strbuf path;
-    strbuf_init(&path, alloc_heap());
+    AUTO(kube_response_end) struct kube_response response = {0};
+    TEXT_BUF(path);
     if (kube_pods_put_path(&kube->step, workload, &path)) {
         get(ctx, path.text, &response);
         if (response.outcome == KUBE_OK) {
@@ -133,8 +132,6 @@ static void update_cause(struct step_ctx *ctx, struct json_span workload)
             (void)text_drop_partial(kube->cause);
         }
     }
-    kube_response_end(&response);
-    strbuf_destroy(&path);
 }
 
 static void explain_wait(struct step_ctx *ctx, struct json_span workload)
@@ -188,8 +185,7 @@ static enum step_check evaluate(struct step_ctx *ctx, const struct kube_response
 static void get_object(const struct step_ctx *ctx, const struct kube_step *step,
                        struct kube_response *response)
 {
-    struct strbuf path;
-    strbuf_init(&path, alloc_heap());
+    TEXT_BUF(path);
     kube_step_put_path(step, &path);
     if (path.has_failed) {
         response->outcome = KUBE_NOT_SENT;
@@ -197,7 +193,6 @@ static void get_object(const struct step_ctx *ctx, const struct kube_step *step,
     } else {
         get(ctx, path.text, response);
     }
-    strbuf_destroy(&path);
 }
 
 /* Plans name the API version v1, which External Secrets serves only since 0.16. */
@@ -242,12 +237,11 @@ struct change {
     struct kube_request request;
 };
 
-static enum fs_status send_change(void *context, struct api_reply *reply, struct err *err)
+static enum fs_status send_change(void *context, struct api_reply *reply, struct err *)
 {
     struct change *change = context;
-    struct kube_response response = {0};
+    AUTO(kube_response_end) struct kube_response response = {0};
     enum kube_outcome outcome = kube_call(change->kube->client, &change->request, &response);
-    (void)err;
     reply->is_unsent = outcome == KUBE_NOT_SENT;
     reply->outcome = OUTCOME_OK;
     reply->status = response.status;
@@ -260,7 +254,6 @@ static enum fs_status send_change(void *context, struct api_reply *reply, struct
     change->kube->has_sent = change->kube->has_sent || reply->outcome != OUTCOME_REFUSED;
     change->kube->is_accepted = outcome == KUBE_OK;
     change->kube->since_ns = clock_mono_ns();
-    kube_response_end(&response);
     return ST_OK;
 }
 
@@ -278,19 +271,18 @@ static enum fs_status journal_text(struct step_ctx *ctx, const char *name, const
 static enum fs_status journal_marker(struct step_ctx *ctx, struct err *err)
 {
     const struct step_kube *kube = step_kube_of(ctx);
-    enum fs_status status = journal_text(ctx, MARKER_VALUE, kube->goal.marker, err);
-    return status == ST_OK && !text_equal(kube->token, ctx->options->kubernetes.run)
+    TRY(journal_text(ctx, MARKER_VALUE, kube->goal.marker, err));
+    return !text_equal(kube->token, ctx->options->kubernetes.run)
                ? journal_text(ctx, TOKEN_VALUE, kube->token, err)
-               : status;
+               : ST_OK;
 }
 
 static enum fs_status execute(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct step_kube *kube = step_kube_of(ctx);
-    struct strbuf path, body, subject;
-    strbuf_init(&path, alloc_heap());
-    strbuf_init(&body, alloc_heap());
-    strbuf_init(&subject, alloc_heap());
+    TEXT_BUF(path);
+    TEXT_BUF(body);
+    TEXT_BUF(subject);
     const char *method = kube_goal_put_request(&kube->step, &kube->goal, kube->token,
                                                ctx->options->operator_, &path, &body);
     strbuf_printf(&subject, "%s %s", method, path.text);
@@ -305,17 +297,12 @@ static enum fs_status execute(struct step_ctx *ctx, struct api_reply *reply, str
                                         .body = body.text,
                                         .send = send_change,
                                         .context = &change};
-    enum fs_status status = ST_OK;
     if (path.has_failed || body.has_failed || subject.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     } else if (kube->step.kind == DO_KUBE_REFRESH) {
-        status = journal_marker(ctx, err);
+        TRY(journal_marker(ctx, err));
     }
-    status = status == ST_OK ? api_pass(&ctx->right, &passing, reply, err) : status;
-    strbuf_destroy(&path);
-    strbuf_destroy(&body);
-    strbuf_destroy(&subject);
-    return status;
+    return api_pass(&ctx->right, &passing, reply, err);
 }
 
 #define KUBE_OPS(id, send)                                                                         \

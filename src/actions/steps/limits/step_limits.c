@@ -19,7 +19,6 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/overrides.h"
 #include "farshore/core/formats/reduced_mirror.h"
 #include "farshore/core/formats/stream_info.h"
@@ -66,10 +65,9 @@ enum fs_status step_check_account_space(struct step_ctx *ctx, int64_t replicas, 
                                         struct err *err)
 {
     char size[NUMBER_TEXT_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum step_check checked = step_query(ctx, JS_ACCOUNT_INFO, NULL, &reply);
     *tier = account_tier_of(json_span_buf(&reply.body), replicas);
-    api_reply_end(&reply);
     if (checked != STEP_CHECK_YES) {
         return err_set(err, api_was_denied(ctx->api, ctx->text) ? ST_REFUSED : ST_TIMEOUT,
                        "cannot read the account's limits: %.300s", ctx->text);
@@ -158,7 +156,6 @@ static enum fs_status send_limits(struct step_ctx *ctx, const char *config,
     const struct stream_info info = stream_info_of(reported);
     char numbers[LIMITS][NUMBER_TEXT_BYTES];
     struct edit edits[LIMITS + 2];
-    struct strbuf body;
     size_t count = 0;
     for (size_t i = 0; i < LIMITS; i++) {
         const struct limit limit = limit_of(i, &wanted, &info);
@@ -178,16 +175,13 @@ static enum fs_status send_limits(struct step_ctx *ctx, const char *config,
     if (is_before_first_seq(wanted.raw, reported)) {
         edits[count++] = (struct edit){"first_seq", NULL};
     }
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status =
-        edit_object(wanted.raw.text, wanted.raw.length, edits, count, &body, err);
-    if (status == ST_OK && count > 0 && fit != FIT_PRESENT && !step_is_across_domains(ctx)) {
+    TEXT_BUF(body);
+    TRY(edit_object(wanted.raw.text, wanted.raw.length, edits, count, &body, err));
+    if (count > 0 && fit != FIT_PRESENT && !step_is_across_domains(ctx)) {
         overrides_record_limits(wanted.raw, &body);
-        status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+        TRY(strbuf_check(&body, err));
     }
-    status = status == ST_OK ? step_send_body(ctx, body.text, reply, err) : status;
-    strbuf_destroy(&body);
-    return status;
+    return step_send_body(ctx, body.text, reply, err);
 }
 
 /* A queue that drops its oldest messages may do so only after its consumers have skipped the finished ones. */
@@ -196,11 +190,10 @@ enum fs_status step_send_fitted(struct step_ctx *ctx, struct json_span info,
 {
     bool discards_new = stream_config_of_text(ctx->body).discards_new;
     ctx->right.drop.claim = DROP_ACCEPTED; /* the owner's limits */
-    enum fs_status status =
-        send_limits(ctx, ctx->body, info, discards_new ? FIT_HELD : FIT_PRESENT, NULL, reply, err);
-    return status == ST_OK && discards_new && step_is_over_limit(reply)
+    TRY(send_limits(ctx, ctx->body, info, discards_new ? FIT_HELD : FIT_PRESENT, NULL, reply, err));
+    return discards_new && step_is_over_limit(reply)
                ? send_limits(ctx, ctx->body, info, FIT_PRESENT, NULL, reply, err)
-               : status;
+               : ST_OK;
 }
 
 /* ---- CONFIGURE ---- */
@@ -238,10 +231,7 @@ static bool has_limits(struct step_ctx *ctx, const struct stream_config *wanted,
 
 static enum step_check check_configured(struct step_ctx *ctx)
 {
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &state_of(ctx)->info);
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
+    TRY_CHECK(step_query_stream(ctx, ctx->step->stream, &state_of(ctx)->info));
     const struct stream_info info = step_info_of(&state_of(ctx)->info);
     const struct stream_config wanted = stream_config_of_text(ctx->body);
     bool is_provisional = json_member(info.config.metadata, PLAN_PROVISIONAL).length > 0;
@@ -276,16 +266,12 @@ static enum fs_status remove_acknowledged(struct step_ctx *ctx, const struct str
 {
     static const struct edit mark = {PLAN_PROVISIONAL, "\"true\""};
     struct step_configure *state = state_of(ctx);
-    struct strbuf marked;
-    strbuf_init(&marked, alloc_heap());
-    enum fs_status status = edit_metadata(ctx->body, strlen(ctx->body), &mark, 1, &marked, err);
-    if (status == ST_OK) {
-        status = send_limits(ctx, marked.text, json_span_buf(&state->info.body), FIT_PRESENT,
-                             &state->has_edited_limits, reply, err);
-    }
-    strbuf_destroy(&marked);
-    if (status != ST_OK || reply->outcome != OUTCOME_OK) {
-        return status;
+    TEXT_BUF(marked);
+    TRY(edit_metadata(ctx->body, strlen(ctx->body), &mark, 1, &marked, err));
+    TRY(send_limits(ctx, marked.text, json_span_buf(&state->info.body), FIT_PRESENT,
+                    &state->has_edited_limits, reply, err));
+    if (reply->outcome != OUTCOME_OK) {
+        return ST_OK;
     }
     struct wait wait = wait_begin(WAIT_CLEANUP);
     do {
@@ -303,9 +289,9 @@ static enum fs_status execute_configure(struct step_ctx *ctx, struct api_reply *
     state_of(ctx)->has_sent = true;
     if (wanted.retention == RETENTION_INTEREST &&
         is_any_exceeded(&wanted, json_span_buf(&state_of(ctx)->info.body))) {
-        enum fs_status status = remove_acknowledged(ctx, &wanted, reply, err);
-        if (status != ST_OK || reply->outcome != OUTCOME_OK) {
-            return status;
+        TRY(remove_acknowledged(ctx, &wanted, reply, err));
+        if (reply->outcome != OUTCOME_OK) {
+            return ST_OK;
         }
     }
     return send_limits(ctx, ctx->body, json_span_buf(&state_of(ctx)->info.body), FIT_WRITING,
@@ -331,17 +317,13 @@ const struct step_ops step_ops_configure = {
 static enum step_check check_retention(struct step_ctx *ctx)
 {
     char wanted[32] = "";
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     (void)json_get_text(step_body(ctx), "retention", wanted, sizeof(wanted));
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
-    if (checked == STEP_CHECK_YES) {
-        bool has_it =
-            step_info_of(&reply).config.retention == stream_config_of_text(ctx->body).retention;
-        checked = step_report(ctx, step_check_of(has_it), "the stream's retention is %s%s",
-                              has_it ? "" : "not ", wanted);
-    }
-    api_reply_end(&reply);
-    return checked;
+    TRY_CHECK(step_query_stream(ctx, ctx->step->stream, &reply));
+    bool has_it =
+        step_info_of(&reply).config.retention == stream_config_of_text(ctx->body).retention;
+    return step_report(ctx, step_check_of(has_it), "the stream's retention is %s%s",
+                       has_it ? "" : "not ", wanted);
 }
 
 static enum fs_status execute_retain(struct step_ctx *ctx, struct api_reply *reply, struct err *err)

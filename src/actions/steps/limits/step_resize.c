@@ -15,7 +15,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/reduced_mirror.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/edit.h"
@@ -31,33 +30,27 @@ static enum fs_status send_limit(struct step_ctx *ctx, struct json_span config, 
 {
     const char *subject = JS_SUBJECT(JS_STREAM_UPDATE, ctx->step->expect);
     char number[NUMBER_TEXT_BYTES];
-    struct api_reply reply = {0};
-    struct strbuf fresh, body;
-    strbuf_init(&fresh, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(fresh);
+    TEXT_BUF(body);
     number_print_i64(number, max_bytes);
-    enum fs_status status = plan_read_config(config.text, config.length, &fresh, err);
-    status = status == ST_OK ? edit_object(fresh.text, fresh.length,
-                                           &(struct edit){"max_bytes", number}, 1, &body, err)
-                             : status;
-    status = status == ST_OK ? step_change(ctx, subject, body.text, &reply, err) : status;
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+    TRY(plan_read_config(config.text, config.length, &fresh, err));
+    TRY(edit_object(fresh.text, fresh.length, &(struct edit){"max_bytes", number}, 1, &body, err));
+    TRY(step_change(ctx, subject, body.text, &reply, err));
+    if (reply.outcome != OUTCOME_OK) {
         bool is_final = reply.outcome == OUTCOME_REFUSED && !reply.is_unsent &&
                         reply.code != JS_ERR_NO_META_LEADER;
-        status =
-            err_set(err, is_final ? ST_REFUSED : ST_TIMEOUT,
-                    "cannot change the max_bytes of %.100s: %.200s", ctx->step->expect, reply.text);
+        TRY(err_set(err, is_final ? ST_REFUSED : ST_TIMEOUT,
+                    "cannot change the max_bytes of %.100s: %.200s", ctx->step->expect,
+                    reply.text));
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    strbuf_destroy(&fresh);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status set_limit(struct step_ctx *ctx, int64_t max_bytes, int64_t *had,
                                 struct err *err)
 {
-    struct api_reply info = {0};
+    API_REPLY(info);
     enum fs_status status = ST_OK;
     if (step_query_stream(ctx, ctx->step->expect, &info) != STEP_CHECK_YES) {
         status = err_set(err, ST_TIMEOUT, "cannot read the config of %.100s: %.300s",
@@ -65,13 +58,13 @@ static enum fs_status set_limit(struct step_ctx *ctx, int64_t max_bytes, int64_t
     }
     const struct stream_config config = step_info_of(&info).config;
     int64_t present = wide_signed(config.max_bytes);
-    if (status == ST_OK && present != wide_count(max_bytes)) {
+    TRY(status);
+    if (present != wide_count(max_bytes)) {
         status = send_limit(ctx, config.raw, max_bytes, err);
         if (had != NULL && status != ST_REFUSED) {
             *had = present;
         }
     }
-    api_reply_end(&info);
     return status;
 }
 
@@ -116,7 +109,7 @@ static void move_meta_leader(struct step_ctx *ctx)
 {
     const struct stream_cluster cluster = step_info_of(&ctx->info).cluster;
     char region[SERVER_NAME_BYTES] = "", server[SERVER_NAME_BYTES] = "";
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     (void)json_get_text(cluster.name, "", region, sizeof(region));
     (void)json_get_text(cluster.leader, "", server, sizeof(server));
     const char *body = JSON_BODY(
@@ -126,21 +119,16 @@ static void move_meta_leader(struct step_ctx *ctx)
     if (ctx->options == NULL || !ctx->options->has_no_system_account) {
         (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
     }
-    api_reply_end(&reply);
 }
 
 static enum fs_status send_full(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = step_info_of(&ctx->info).config.raw;
-    struct strbuf fresh, body;
-    strbuf_init(&fresh, alloc_heap());
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status = plan_read_config(config.text, config.length, &fresh, err);
-    status = status == ST_OK ? reduced_restore(json_span_buf(&fresh), &body, err) : status;
-    status = status == ST_OK ? step_send_body(ctx, body.text, reply, err) : status;
-    strbuf_destroy(&body);
-    strbuf_destroy(&fresh);
-    return status;
+    TEXT_BUF(fresh);
+    TEXT_BUF(body);
+    TRY(plan_read_config(config.text, config.length, &fresh, err));
+    TRY(reduced_restore(json_span_buf(&fresh), &body, err));
+    return step_send_body(ctx, body.text, reply, err);
 }
 
 static enum fs_status execute_resize(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -151,11 +139,12 @@ static enum fs_status execute_resize(struct step_ctx *ctx, struct api_reply *rep
         return err_set(err, ST_TIMEOUT, "cannot read the config of %.100s: %.300s",
                        ctx->step->stream, ctx->text);
     }
-    enum fs_status status = send_full(ctx, reply, err);
-    if (status != ST_OK || !step_is_over_limit(reply)) {
-        return status;
+    TRY(send_full(ctx, reply, err));
+    if (!step_is_over_limit(reply)) {
+        return ST_OK;
     }
     move_meta_leader(ctx);
+    enum fs_status status = ST_OK;
     while (status == ST_OK && reply->outcome != OUTCOME_OK && wait_retry(&wait)) {
         enum step_check checked = check_resized(ctx);
         if (checked == STEP_CHECK_YES) {

@@ -25,14 +25,12 @@
 static enum fs_status query_time(const struct copy_pair *pair, struct copy_stream stream,
                                  uint64_t seq, int64_t *at_ns, struct err *err)
 {
-    struct api_reply reply = {0};
-    enum fs_status status =
-        copy_query(pair, JS_MSG_GET, stream, JSON_BODY(JSON_UINT("seq", seq)), &reply, err);
-    if (status == ST_OK && !json_get_time(json_span_buf(&reply.body), "message.time", at_ns)) {
-        status = err_set(err, ST_TIMEOUT, "%.255s returned a message without a time", stream.name);
+    API_REPLY(reply);
+    TRY(copy_query(pair, JS_MSG_GET, stream, JSON_BODY(JSON_UINT("seq", seq)), &reply, err));
+    if (!json_get_time(json_span_buf(&reply.body), "message.time", at_ns)) {
+        return err_set(err, ST_TIMEOUT, "%.255s returned a message without a time", stream.name);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 /* A mirror keeps its origin's timestamps, and a message that replaced a lost one would be newer. */
@@ -47,8 +45,8 @@ enum fs_status copy_refute_rollback(const struct copy_pair *pair, struct err *er
         return err_set(err, ST_REFUSED,
                        "its origin was rolled back, so it may have the only copy of messages");
     }
-    return status == ST_OK && origin_ns != mirror_ns ? err_set(err, ST_REFUSED, OTHER_HISTORY)
-                                                     : status;
+    TRY(status);
+    return origin_ns != mirror_ns ? err_set(err, ST_REFUSED, OTHER_HISTORY) : ST_OK;
 }
 
 /* The sequence at this position of the set. */
@@ -79,7 +77,9 @@ enum fs_status copy_prove_history(const struct copy_scan *scan, const struct seq
             seq_at(shared, i + 1 == samples ? shared->total - 1 : shared->total / samples * i);
         int64_t origin_ns = 0, mirror_ns = 0;
         enum fs_status status = query_time(pair, pair->origin, seq, &origin_ns, err);
-        status = status == ST_OK ? query_time(pair, pair->mirror, seq, &mirror_ns, err) : status;
+        if (status == ST_OK) {
+            status = query_time(pair, pair->mirror, seq, &mirror_ns, err);
+        }
         if (status != ST_OK && status != ST_END) { /* a limit may have dropped it by now */
             return status;
         }
@@ -124,10 +124,9 @@ static uint64_t hash_message(const struct stream_message *message, bool is_bare,
 static enum fs_status read_prints(struct api *api, const struct stream_range *range,
                                   int64_t until_ns, struct prints *out, struct err *err)
 {
-    struct stream_reader *reader = NULL;
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message = {0};
-    struct strbuf headers;
-    strbuf_init(&headers, alloc_heap());
+    TEXT_BUF(headers);
     enum fs_status status = stream_reader_open(&reader, api, range, err);
     while (status == ST_OK && message.at_ns < until_ns &&
            (status = stream_reader_next(reader, &message, err)) == ST_OK) {
@@ -140,11 +139,8 @@ static enum fs_status read_prints(struct api *api, const struct stream_range *ra
             *out = (struct prints){rows, out->count + 1, capacity};
             rows[out->count - 1] = print;
         }
-        status = rows == NULL || headers.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                                    : ST_OK;
+        status = rows == NULL || headers.has_failed ? err_no_memory(err) : ST_OK;
     }
-    stream_reader_close(reader);
-    strbuf_destroy(&headers);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -234,7 +230,7 @@ static bool query_follower(const struct copy_pair *pair, struct json_span domain
                            const char *server, struct copy_state *out)
 {
     struct json_span detail = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     /* A link between domains may carry the system account. */
     bool has_domain = strategy_is_across_domains(api_strategy(pair->api)) && domain.length > 0;
     const char *body =
@@ -252,9 +248,7 @@ static bool query_follower(const struct copy_pair *pair, struct json_span domain
         (void)step_find_replica(json_span_buf(&reply.body), pair->origin.name, &detail);
     }
     *out = (struct copy_state){0};
-    bool is_found = detail.length > 0 && copy_state_read(detail, out);
-    api_reply_end(&reply);
-    return is_found;
+    return detail.length > 0 && copy_state_read(detail, out);
 }
 
 static bool agrees(const struct copy_scan *scan, const struct copy_state *follower)
@@ -288,11 +282,10 @@ enum fs_status copy_prove_replicas(const struct copy_scan *scan, struct err *err
 {
     const struct stream_info origin = step_info_of(&scan->origin_info);
     struct stream_peers peer = stream_peers_of(origin.cluster.replicas);
-    enum fs_status status = ST_OK;
-    while (status == ST_OK && stream_peers_next(&peer)) {
+    while (stream_peers_next(&peer)) {
         char server[JSZ_NAME_BYTES] = "";
         (void)json_get_text(peer.name, "", server, sizeof(server));
-        status = prove_replica(scan, origin.domain, server, err);
+        TRY(prove_replica(scan, origin.domain, server, err));
     }
-    return status;
+    return ST_OK;
 }

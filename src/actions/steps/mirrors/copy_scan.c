@@ -33,9 +33,9 @@ enum fs_status copy_query(const struct copy_pair *pair, const char *prefix,
     const char *subject = JS_SUBJECT(prefix, stream.name);
     const struct api_request request = {
         .region = stream.region, .subject = subject, .body = body, .wait_ns = ANSWER_NS};
-    enum fs_status status = api_read(pair->api, &request, reply, err);
-    if (status != ST_OK || reply->outcome == OUTCOME_OK) {
-        return status;
+    TRY(api_read(pair->api, &request, reply, err));
+    if (reply->outcome == OUTCOME_OK) {
+        return ST_OK;
     }
     int64_t absent = strcmp(prefix, JS_STREAM_INFO) == 0 ? JS_ERR_NO_STREAM : JS_ERR_NO_MESSAGE;
     return reply->code == absent ? ST_END
@@ -60,7 +60,8 @@ enum fs_status copy_prove_intact(struct copy_scan *scan, struct err *err)
 {
     const struct copy_pair *pair = &scan->pair;
     struct copy_state origin = {0}, mirror = {0};
-    enum fs_status status = query_info(pair, pair->mirror, NULL, &scan->mirror_info, &mirror, err);
+    TRY(query_info(pair, pair->mirror, NULL, &scan->mirror_info, &mirror, err));
+    enum fs_status status = ST_OK;
     if (status != ST_OK || (status = query_info(pair, pair->origin, NULL, &scan->origin_info,
                                                 &origin, err)) != ST_OK) {
         return status;
@@ -138,8 +139,8 @@ static enum fs_status open_reader(const struct copy_pair *pair, struct copy_stre
 static enum fs_status list_sequences(const struct copy_pair *pair, struct copy_stream stream,
                                      struct copy_state *state, struct seq_set *out, struct err *err)
 {
-    struct api_reply reply = {0};
-    struct stream_reader *reader = NULL;
+    API_REPLY(reply);
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message;
     seq_set_end(out);
     enum fs_status status = query_info(pair, stream, NULL, &reply, state, err);
@@ -153,9 +154,7 @@ static enum fs_status list_sequences(const struct copy_pair *pair, struct copy_s
         while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
             seq_set_add(out, (struct seq_range){message.seq, message.seq, message.seq});
         }
-        stream_reader_close(reader);
     }
-    api_reply_end(&reply);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -163,7 +162,7 @@ static enum fs_status list_sequences(const struct copy_pair *pair, struct copy_s
 static enum fs_status await_mirror(struct copy_scan *scan, struct err *err)
 {
     const struct copy_pair *pair = &scan->pair;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stored_message next;
     struct copy_state goal = {0}, mirror = {0};
     struct wait wait = wait_begin(WAIT_SCAN_CAUGHT_UP);
@@ -183,7 +182,6 @@ static enum fs_status await_mirror(struct copy_scan *scan, struct err *err)
         }
         (void)wait_pause(&wait);
     }
-    api_reply_end(&reply);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -191,17 +189,14 @@ static enum fs_status await_mirror(struct copy_scan *scan, struct err *err)
 static bool is_expiring(const struct copy_scan *scan)
 {
     const struct copy_pair *pair = &scan->pair;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stored_message newest;
     int64_t age_ns = wide_signed(stream_config_of(copy_config_of(&scan->mirror_info)).max_age_ns);
-    bool is_due =
-        age_ns > 0 &&
-        stored_message_query(pair->api, pair->mirror.region, pair->mirror.name,
-                             scan->excess.ranges[scan->excess.count - 1].last, &reply, &newest,
-                             NULL) == ST_OK &&
-        newest.at_ns <= (scan->origin.at_ns > 0 ? scan->origin.at_ns : clock_wall_ns()) - age_ns;
-    api_reply_end(&reply);
-    return is_due;
+    return age_ns > 0 &&
+           stored_message_query(pair->api, pair->mirror.region, pair->mirror.name,
+                                scan->excess.ranges[scan->excess.count - 1].last, &reply, &newest,
+                                NULL) == ST_OK &&
+           newest.at_ns <= (scan->origin.at_ns > 0 ? scan->origin.at_ns : clock_wall_ns()) - age_ns;
 }
 
 static enum fs_status find_excess(struct copy_scan *scan, const struct seq_set *origin,
@@ -252,7 +247,7 @@ static enum fs_status read_tail(struct copy_scan *scan, const struct seq_set *or
     if (tail->msgs == 0 || (scan->excess.count == 0 && are_all_gaps_explained)) {
         return ST_OK;
     }
-    struct stream_reader *reader = NULL;
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message;
     enum fs_status status = open_reader(&scan->pair, copy_tail_of(scan), tail, &reader, err);
     while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {
@@ -264,14 +259,13 @@ static enum fs_status read_tail(struct copy_scan *scan, const struct seq_set *or
             seq_set_add(&scan->tail_excess, (struct seq_range){message.seq, message.seq, seq});
         }
     }
-    stream_reader_close(reader);
     return status == ST_END ? ST_OK : status;
 }
 
 static enum fs_status find_tail_excess(struct copy_scan *scan, const struct seq_set *origin,
                                        struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct copy_state tail;
     enum fs_status status =
         scan->pair.with_tail && tail_mirror_name(scan->pair.origin.name, scan->tail)
@@ -285,38 +279,34 @@ static enum fs_status find_tail_excess(struct copy_scan *scan, const struct seq_
     } else {
         scan->tail[0] = '\0';
     }
-    api_reply_end(&reply);
     return status == ST_END ? ST_OK : status;
 }
 
 static enum fs_status compare_messages(struct copy_scan *scan, struct err *err)
 {
-    struct seq_set origin = {0}, mirror = {0}, shared = {0};
+    AUTO(seq_set_end) struct seq_set origin = {0};
+    AUTO(seq_set_end) struct seq_set mirror = {0};
+    AUTO(seq_set_end) struct seq_set shared = {0};
     struct copy_state listed = {0};
-    enum fs_status status = list_sequences(&scan->pair, scan->pair.origin, &listed, &origin, err);
-    if (status == ST_OK && listed.created_ns == scan->origin.created_ns &&
-        listed.last_seq >= scan->origin.last_seq) {
+    TRY(list_sequences(&scan->pair, scan->pair.origin, &listed, &origin, err));
+    if (listed.created_ns == scan->origin.created_ns && listed.last_seq >= scan->origin.last_seq) {
         scan->origin = listed;
-    } else if (status == ST_OK) {
-        status = err_set(err, ST_REFUSED, "its origin was recreated or rolled back just now");
+    } else {
+        return err_set(err, ST_REFUSED, "its origin was recreated or rolled back just now");
     }
-    status = status == ST_OK ? find_excess(scan, &origin, &mirror, err) : status;
-    status = status == ST_OK ? find_tail_excess(scan, &origin, err) : status;
+    TRY(find_excess(scan, &origin, &mirror, err));
+    TRY(find_tail_excess(scan, &origin, err));
     seq_set_select(&mirror, &origin, true, scan->origin.last_seq, &shared);
     if (shared.has_failed || scan->excess.has_failed || scan->tail_excess.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
-    if (status == ST_OK &&
-        (scan->excess.count + scan->tail_excess.count + scan->settings.length) > 0) {
-        status = copy_prove_history(scan, &shared, err);
+    if ((scan->excess.count + scan->tail_excess.count + scan->settings.length) > 0) {
+        TRY(copy_prove_history(scan, &shared, err));
     }
-    if (status == ST_OK && (scan->excess.count + scan->tail_excess.count > 0 || scan->keeps_more)) {
-        status = copy_prove_replicas(scan, err);
+    if (scan->excess.count + scan->tail_excess.count > 0 || scan->keeps_more) {
+        TRY(copy_prove_replicas(scan, err));
     }
-    seq_set_end(&shared);
-    seq_set_end(&mirror);
-    seq_set_end(&origin);
-    return status;
+    return ST_OK;
 }
 
 void copy_scan(const struct copy_pair *pair, struct copy_scan *out)
@@ -331,12 +321,16 @@ void copy_scan(const struct copy_pair *pair, struct copy_scan *out)
     if (origin.length > 0 && mirror.is_mirror && !copy_is_comparable(origin, mirror.raw)) {
         return;
     }
-    status = status == ST_OK && pair->rollback.seq > 0 ? copy_refute_rollback(pair, &err) : status;
-    status = status == ST_OK && needs_comparison(out) ? copy_prove_same(out, &err) : status;
+    if (status == ST_OK && pair->rollback.seq > 0) {
+        status = copy_refute_rollback(pair, &err);
+    }
+    if (status == ST_OK && needs_comparison(out)) {
+        status = copy_prove_same(out, &err);
+    }
     if (status == ST_OK) {
         out->keeps_more = copy_find_changes(out, &out->settings, &out->differences);
         status = out->settings.has_failed || out->differences.has_failed
-                     ? err_set(&err, ST_NO_MEMORY, "out of memory")
+                     ? err_no_memory(&err)
                      : compare_messages(out, &err);
     }
     out->is_trusted = status == ST_OK || status == ST_AGAIN;

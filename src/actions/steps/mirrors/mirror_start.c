@@ -18,7 +18,7 @@
 bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum mirror_start *start,
                          bool *takes_window)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum step_check checked = step_query_expected(ctx, &reply);
     const struct stream_info info = step_info_of(&reply);
     bool is_read = checked == STEP_CHECK_YES && info.has_state;
@@ -38,7 +38,6 @@ bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum 
                mirror_direct_copies_alone(info.config.raw, state->messages)) {
         *start = MIRROR_COPIES_SINGLE;
     }
-    api_reply_end(&reply);
     return is_read;
 }
 
@@ -118,23 +117,19 @@ enum fs_status step_allow_direct(struct step_ctx *ctx, bool is_allowed, struct e
 {
     const struct edit edit = {"allow_direct", is_allowed ? "true" : "false"};
     const char *subject = JS_SUBJECT(JS_STREAM_UPDATE, ctx->step->expect);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_info info;
-    struct strbuf body;
-    enum fs_status status = ST_OK;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     if (step_query_info(ctx, ctx->step->expect, &reply, &info) != STEP_CHECK_YES) {
-        status = err_set(err, ST_TIMEOUT, "%s", ctx->text);
+        return err_set(err, ST_TIMEOUT, "%s", ctx->text);
     } else if (info.config.allow_direct != is_allowed) {
-        status = edit_object(info.config.raw.text, info.config.raw.length, &edit, 1, &body, err);
-        status = status == ST_OK ? step_change(ctx, subject, body.text, &reply, err) : status;
+        TRY(edit_object(info.config.raw.text, info.config.raw.length, &edit, 1, &body, err));
+        TRY(step_change(ctx, subject, body.text, &reply, err));
     }
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        status =
-            err_set(err, ST_REFUSED, "the servers did not confirm allow_direct on %.200s: %.200s",
-                    ctx->step->expect, reply.text);
+    if (reply.outcome != OUTCOME_OK) {
+        return err_set(err, ST_REFUSED,
+                       "the servers did not confirm allow_direct on %.200s: %.200s",
+                       ctx->step->expect, reply.text);
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    return status;
+    return ST_OK;
 }

@@ -81,13 +81,13 @@ static enum fs_status read_stream(struct removed *self, bool is_origin, bool wit
     struct api_reply *info = is_origin ? &scan->origin_info : &scan->mirror_info;
     struct copy_state *state = is_origin ? &scan->origin : &scan->mirror;
     const char *body = with_gaps ? JSON_BODY(JSON_BOOL("deleted_details", true)) : NULL;
-    enum fs_status status = copy_query(&scan->pair, JS_STREAM_INFO, stream, body, info, err);
-    if (status == ST_OK && (!copy_state_read(json_span_buf(&info->body), state) ||
-                            !stream_info_of(json_span_buf(&info->body)).is_led)) {
+    TRY(copy_query(&scan->pair, JS_STREAM_INFO, stream, body, info, err));
+    if (!copy_state_read(json_span_buf(&info->body), state) ||
+        !stream_info_of(json_span_buf(&info->body)).is_led) {
         return err_set(err, ST_TIMEOUT, "%.255s has no leader", stream.name);
     }
-    self->listed_gaps += status == ST_OK && with_gaps ? gaps_of(state) : 0;
-    return status;
+    self->listed_gaps += with_gaps ? gaps_of(state) : 0;
+    return ST_OK;
 }
 
 static enum fs_status read_origin(struct removed *self, bool with_gaps, struct err *err)
@@ -111,14 +111,13 @@ static enum fs_status await_mirror(struct removed *self, uint64_t seq, struct er
 {
     const struct copy_scan *scan = &self->scan;
     struct wait wait = wait_begin(WAIT_ERASE_CAUGHT_UP);
-    enum fs_status status = ST_OK;
-    while (status == ST_OK && scan->mirror.last_seq < seq) {
+    while (scan->mirror.last_seq < seq) {
         if (!wait_retry(&wait)) {
             return err_set(err, ST_AGAIN, "it is behind its origin");
         }
-        status = read_stream(self, false, false, err);
+        TRY(read_stream(self, false, false, err));
     }
-    return status;
+    return ST_OK;
 }
 
 /* Without the list of its gaps, a stream is taken to have none. */
@@ -137,32 +136,29 @@ static enum fs_status take_sequences(const struct api_reply *info, const struct 
 static enum fs_status compare(struct removed *self, struct err *err)
 {
     struct copy_scan *scan = &self->scan;
-    struct seq_set origin = {0}, mirror = {0};
+    AUTO(seq_set_end) struct seq_set origin = {0};
+    AUTO(seq_set_end) struct seq_set mirror = {0};
     bool replaces = stream_config_of(copy_config_of(&scan->origin_info)).replaces_messages;
     bool has_gaps = gaps_of(&scan->origin) > 0 || gaps_of(&scan->mirror) > 0;
     bool needs_gaps = has_gaps && do_counts_differ(scan, replaces);
     self->has_too_many_gaps =
         needs_gaps && (gaps_of(&scan->origin) > GAPS_MOST || gaps_of(&scan->mirror) > GAPS_MOST);
     bool lists = needs_gaps && !self->has_too_many_gaps;
-    enum fs_status status = lists ? read_origin(self, true, err) : ST_OK;
-    if (status == ST_OK) {
-        status = take_sequences(&scan->origin_info, &scan->origin, lists, &origin, err);
+    if (lists) {
+        TRY(read_origin(self, true, err));
     }
-    if (status == ST_OK && replaces && origin.count > 0) {
-        status = await_mirror(self, origin.ranges[origin.count - 1].last, err);
+    TRY(take_sequences(&scan->origin_info, &scan->origin, lists, &origin, err));
+    if (replaces && origin.count > 0) {
+        TRY(await_mirror(self, origin.ranges[origin.count - 1].last, err));
     }
-    status = status == ST_OK && lists ? read_stream(self, false, true, err) : status;
-    if (status == ST_OK) {
-        status = take_sequences(&scan->mirror_info, &scan->mirror, lists, &mirror, err);
+    if (lists) {
+        TRY(read_stream(self, false, true, err));
     }
-    if (status == ST_OK) {
-        bool is_whole = lists || !has_gaps || scan->origin.msgs == 0;
-        self->known_seq = is_whole ? scan->origin.last_seq : scan->origin.first_seq - 1;
-        seq_set_select(&mirror, &origin, false, self->known_seq, &scan->excess);
-    }
-    seq_set_end(&mirror);
-    seq_set_end(&origin);
-    return status;
+    TRY(take_sequences(&scan->mirror_info, &scan->mirror, lists, &mirror, err));
+    bool is_whole = lists || !has_gaps || scan->origin.msgs == 0;
+    self->known_seq = is_whole ? scan->origin.last_seq : scan->origin.first_seq - 1;
+    seq_set_select(&mirror, &origin, false, self->known_seq, &scan->excess);
+    return ST_OK;
 }
 
 /* A JetStream domain that was rebuilt lacks its streams too. */
@@ -185,14 +181,16 @@ enum fs_status removed_read(const struct copy_pair *pair, struct removed *out, s
     enum fs_status status = read_stream(out, false, false, err);
     if (status == ST_OK) {
         status = read_origin(out, false, err);
-        status = status == ST_END  ? take_all(out, err)
-                 : status == ST_OK ? compare(out, err)
-                                   : status;
+        if (status == ST_END) {
+            status = take_all(out, err);
+        } else if (status == ST_OK) {
+            status = compare(out, err);
+        }
     }
     if (status == ST_END) {
         return err_set(err, ST_AGAIN, "it or its origin was deleted just now");
     }
-    return out->scan.excess.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : status;
+    return out->scan.excess.has_failed ? err_no_memory(err) : status;
 }
 
 void removed_end(struct removed *removed)

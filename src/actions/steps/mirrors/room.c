@@ -21,7 +21,7 @@ static bool agrees(struct step_ctx *ctx, const struct stream_info *leader,
                    const struct stream_peers *peer)
 {
     char server[JSZ_NAME_BYTES] = "";
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span detail = {0};
     bool responds = json_get_text(peer->name, "", server, sizeof(server)) &&
                     step_query_servers(ctx, server, NS_PER_S, &reply) &&
@@ -36,13 +36,12 @@ static bool agrees(struct step_ctx *ctx, const struct stream_info *leader,
         own.config.max_bytes == leader->config.max_bytes && own.has_state &&
         own.state.last_seq >= leader->state.last_seq &&
         own.state.messages <= leader->state.messages + own.state.last_seq - leader->state.last_seq;
-    api_reply_end(&reply);
     return responds ? is_same : peer_is_away(peer, true);
 }
 
 enum fs_status room_await_replicas(struct step_ctx *ctx, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_info info;
     struct wait wait = wait_begin(WAIT_REPLICAS_APPLIED);
     bool is_agreed = ctx->options != NULL && ctx->options->has_no_system_account;
@@ -53,7 +52,6 @@ enum fs_status room_await_replicas(struct step_ctx *ctx, struct err *err)
             is_agreed = peer.is_offline || agrees(ctx, &info, &peer);
         }
     }
-    api_reply_end(&reply);
     return is_agreed ? ST_OK
                      : err_set(err, ST_REFUSED, "a replica of %.255s lags behind its leader",
                                ctx->step->stream);

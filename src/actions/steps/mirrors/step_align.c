@@ -56,10 +56,9 @@ static bool send_limits(struct step_ctx *ctx, const struct stream_info *info,
 {
     const struct stream_config own = stream_config_of_text(step_own_value(ctx, OWN_LIMITS));
     char msgs[NUMBER_TEXT_BYTES], bytes[NUMBER_TEXT_BYTES];
-    struct api_reply reply = {0};
-    struct strbuf config, body;
-    strbuf_init(&config, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(config);
+    TEXT_BUF(body);
     number_print_u64(msgs, own.max_msgs);
     number_print_u64(bytes, own.max_bytes);
     const struct edit edits[] = {{"max_msgs", own.max_msgs > 0 ? msgs : "-1"},
@@ -72,14 +71,9 @@ static bool send_limits(struct step_ctx *ctx, const struct stream_info *info,
     const struct api_request request = {.region = step_expect_region(ctx->step),
                                         .subject = JS_SUBJECT(JS_STREAM_UPDATE, ctx->step->expect),
                                         .body = body.text};
-    bool has_worked =
-        !is_due || (status == ST_OK && !body.has_failed &&
-                    api_change(ctx->api, &ctx->right, &request, &reply, NULL) == ST_OK &&
-                    reply.outcome == OUTCOME_OK);
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    strbuf_destroy(&config);
-    return has_worked;
+    return !is_due || (status == ST_OK && !body.has_failed &&
+                       api_change(ctx->api, &ctx->right, &request, &reply, NULL) == ST_OK &&
+                       reply.outcome == OUTCOME_OK);
 }
 
 /* A transform or a republish would turn the marker into a message that clients see. */
@@ -116,13 +110,12 @@ static enum step_check look_at(struct step_ctx *ctx, size_t index, void *context
         return index == 0 ? step_query_expected(ctx, look->mirror)
                           : step_query_stream(ctx, ctx->step->stream, look->source);
     }
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stored_message marker;
     const char *body = JSON_BODY(JSON_TEXT("filter", look->parking));
     look->may_have_marker = stored_message_match(ctx->api, ctx->step->region, ctx->step->stream, 1,
                                                  json_get(json_span_text(body), "filter"), &reply,
                                                  &marker, NULL) != ST_END;
-    api_reply_end(&reply);
     return STEP_CHECK_YES;
 }
 
@@ -221,13 +214,12 @@ static enum fs_status pass_marker(struct step_ctx *ctx, const char *parking, str
                                   struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    enum fs_status status = ST_OK;
     if (!ending->has_marker) {
         make_room(ctx, ending);
-        status = publish_marker(ctx, parking, ending, reply, err);
+        TRY(publish_marker(ctx, parking, ending, reply, err));
     }
-    if (status != ST_OK || !ending->has_marker) {
-        return status;
+    if (!ending->has_marker) {
+        return ST_OK;
     }
     if (!await_sequence(ctx, ending->last_seq)) {
         return err_set(err, ST_REFUSED, "%.255s has stopped copying", step->expect);
@@ -235,9 +227,9 @@ static enum fs_status pass_marker(struct step_ctx *ctx, const char *parking, str
     /* The filter matches only markers. The source is purged last, because a resume looks there to
      * see that the mirror may still have one. If the run dies before this purge, the pause can end
      * first, and the mirror's consumers then deliver the marker. */
-    status = remove_from_copy(ctx, parking, ending, reply, err);
-    if (status != ST_OK || reply->outcome == OUTCOME_REFUSED || ending->allows_ttl) {
-        return status;
+    TRY(remove_from_copy(ctx, parking, ending, reply, err));
+    if (reply->outcome == OUTCOME_REFUSED || ending->allows_ttl) {
+        return ST_OK;
     }
     return purge(ctx, step->region, step->stream, parking, reply, err);
 }
@@ -265,9 +257,9 @@ static enum fs_status align(struct step_ctx *ctx, struct ending *ending, struct 
                                            .until_ms = (clock_wall_ns() + MARKER_PAUSE_BRIEF_NS) /
                                                        NS_PER_MS};
         (void)marker_pause_begin(ctx, &pause, NULL);
-        status = pass_marker(ctx, parking, ending, reply, err);
-        if (status != ST_OK || (ending->has_marker && reply->outcome == OUTCOME_REFUSED)) {
-            return status;
+        TRY(pass_marker(ctx, parking, ending, reply, err));
+        if (ending->has_marker && reply->outcome == OUTCOME_REFUSED) {
+            return ST_OK;
         }
         (void)marker_pause_end(ctx, &pause, NULL);
     } else if (status == ST_OK) { /* the source is unchanged, so the drain's wait begins here */

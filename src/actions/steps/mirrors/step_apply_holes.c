@@ -12,7 +12,6 @@
 #include "actions/steps/step.h"
 #include "farshore/actions/lock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/saved_holes.h"
 
 #define DELETES_TOGETHER 1024
@@ -68,10 +67,11 @@ static enum fs_status flush(struct erasing *self)
 {
     enum fs_status status = ST_OK;
     for (; status == ST_OK && self->awaited > 0; self->awaited--) {
-        struct nats_event *event = NULL;
+        AUTO_FREE struct nats_event *event = NULL;
         status = bulk_take(self->bulk, REPLY_NS, &event, self->err);
-        status = status == ST_OK ? take_reply(self, event) : status;
-        free(event);
+        if (status == ST_OK) {
+            status = take_reply(self, event);
+        }
     }
     self->count = 0;
     step_show_status(self->ctx, "%" PRIu64 " removed messages are erased", self->erased);
@@ -83,27 +83,33 @@ static enum fs_status add(struct erasing *self, uint64_t seq)
     uint64_t number = self->count++;
     self->seqs[number] = seq;
     self->awaited += self->is_by_subject ? 1 : 0;
-    enum fs_status status = self->is_by_subject ? bulk_get(self->bulk, self->ctx->step->stream, ">",
-                                                           seq, number, self->err)
-                                                : erase(self, number, NULL);
+    TRY(self->is_by_subject
+            ? bulk_get(self->bulk, self->ctx->step->stream, ">", seq, number, self->err)
+            : erase(self, number, NULL));
     bool is_full = self->count == (self->is_by_subject ? GETS_TOGETHER : DELETES_TOGETHER);
-    return status == ST_OK && is_full ? flush(self) : status;
+    return is_full ? flush(self) : ST_OK;
+}
+
+static enum fs_status erase_runs(struct erasing *self, const struct holes_sample *sample,
+                                 struct step_ctx *ctx)
+{
+    TRY(bulk_open_writer(ctx->api, ctx->step->region, DELETES_TOGETHER, &self->bulk, self->err));
+    struct hole_runs runs = hole_runs_of(sample, step_planned_u64(ctx, HOLES_FROM));
+    while (hole_runs_next(&runs)) {
+        for (uint64_t seq = runs.first; seq <= runs.last; seq++) {
+            if (step_is_stopping(ctx)) {
+                return err_set(self->err, ST_TIMEOUT, "the erasing was interrupted");
+            }
+            TRY(add(self, seq));
+        }
+    }
+    return flush(self);
 }
 
 static enum fs_status erase_holes(struct erasing *self, const struct holes_sample *sample)
 {
     struct step_ctx *ctx = self->ctx;
-    enum fs_status status =
-        bulk_open_writer(ctx->api, ctx->step->region, DELETES_TOGETHER, &self->bulk, self->err);
-    struct hole_runs runs = hole_runs_of(sample, step_planned_u64(ctx, HOLES_FROM));
-    while (status == ST_OK && hole_runs_next(&runs)) {
-        for (uint64_t seq = runs.first; status == ST_OK && seq <= runs.last; seq++) {
-            status = step_is_stopping(ctx)
-                         ? err_set(self->err, ST_TIMEOUT, "the erasing was interrupted")
-                         : add(self, seq);
-        }
-    }
-    status = status == ST_OK ? flush(self) : status;
+    enum fs_status status = erase_runs(self, sample, ctx);
     bulk_close(self->bulk);
     return status;
 }
@@ -120,7 +126,9 @@ static enum fs_status execute_apply_holes(struct step_ctx *ctx, struct api_reply
                              holes_are_of(&sample, info.created_ns))) {
         status = err_set(err, ST_REFUSED, "the sample is of another stream of that name");
     }
-    status = status == ST_OK ? erase_holes(&self, &sample) : status;
+    if (status == ST_OK) {
+        status = erase_holes(&self, &sample);
+    }
     if ((status == ST_REFUSED || status == ST_INVALID) &&
         lock_check(ctx->right.lock, NULL) == ST_OK) {
         (void)step_done(reply, "REMOVED MESSAGES COME BACK, after %" PRIu64 " were erased: %.300s",

@@ -17,7 +17,6 @@
 #include "actions/steps/step.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/plan/plan_source_values.h"
 
@@ -52,10 +51,7 @@ static enum step_check evaluate_mirror(struct step_ctx *ctx, const struct stream
 
 static enum step_check check_restored_follows(struct step_ctx *ctx)
 {
-    enum step_check checked = step_check_stream(ctx);
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
+    TRY_CHECK(step_check_stream(ctx));
     const struct stream_info info = step_info_of(&ctx->info);
     bool has_leader = info.cluster.has_leader && info.has_created;
     if (has_leader && (uint64_t)info.created_ns != step_planned_u64(ctx, PLAN_RESTORED_NS)) {
@@ -73,7 +69,7 @@ static enum step_check check_connected(struct step_ctx *ctx)
     const struct step_nudge *nudge = ctx->state;
     const struct plan_step *step = ctx->step;
     struct stream_state origin = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     if (step_has_planned(ctx, PLAN_RESTORED_NS)) {
         return check_restored_follows(ctx);
     }
@@ -87,13 +83,9 @@ static enum step_check check_connected(struct step_ctx *ctx)
         return step_report(ctx, STEP_CHECK_NO_RESPONSE,
                            "%s does not respond: a nudge cannot help until it does", step->expect);
     }
-    enum step_check checked = step_query_stream(ctx, step->stream, &reply);
-    if (checked == STEP_CHECK_YES) {
-        const struct stream_info info = step_info_of(&reply);
-        checked = evaluate_mirror(ctx, &info, origin.last_seq);
-    }
-    api_reply_end(&reply);
-    return checked;
+    TRY_CHECK(step_query_stream(ctx, step->stream, &reply));
+    const struct stream_info info = step_info_of(&reply);
+    return evaluate_mirror(ctx, &info, origin.last_seq);
 }
 
 static enum fs_status execute_nudge(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -152,12 +144,12 @@ static enum fs_status execute_leader(struct step_ctx *ctx, struct api_reply *rep
 {
     const struct wait wait = wait_begin(WAIT_META_LEADER);
     for (;;) {
-        enum fs_status status = step_send(ctx, reply, err);
+        TRY(step_send(ctx, reply, err));
         /* A newly elected leader may not know all servers yet, so this error is retried. */
         bool has_no_peer = reply->outcome == OUTCOME_REFUSED && reply->code == JS_ERR_NO_PEERS;
         bool is_refused = reply->outcome == OUTCOME_REFUSED && !has_no_peer;
-        if (status != ST_OK || is_refused || await_leader(ctx)) {
-            return status;
+        if (is_refused || await_leader(ctx)) {
+            return ST_OK;
         }
         if (wait_is_over(&wait)) {
             if (has_no_peer) {
@@ -166,7 +158,7 @@ static enum fs_status execute_leader(struct step_ctx *ctx, struct api_reply *rep
                                "peer; a server that just started is available after a minute",
                                ctx->step->expect);
             }
-            return status;
+            return ST_OK;
         }
     }
 }

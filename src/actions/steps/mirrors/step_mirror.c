@@ -17,7 +17,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/promoted.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/stream_info.h"
@@ -30,18 +29,11 @@
 static enum fs_status renew_across(const char *fresh, const char *planned, struct strbuf *out,
                                    struct err *err)
 {
-    struct strbuf mirror, retained;
-    strbuf_init(&mirror, alloc_heap());
-    strbuf_init(&retained, alloc_heap());
-    enum fs_status status =
-        plan_renew_mirror(fresh, strlen(fresh), planned, strlen(planned), &mirror, err);
-    status = status == ST_OK ? plan_renew_retention(mirror.text, mirror.length, planned,
-                                                    strlen(planned), &retained, err)
-                             : status;
-    status = status == ST_OK ? promoted_strip(json_span_buf(&retained), out, err) : status;
-    strbuf_destroy(&retained);
-    strbuf_destroy(&mirror);
-    return status;
+    TEXT_BUF(mirror);
+    TEXT_BUF(retained);
+    TRY(plan_renew_mirror(fresh, strlen(fresh), planned, strlen(planned), &mirror, err));
+    TRY(plan_renew_retention(mirror.text, mirror.length, planned, strlen(planned), &retained, err));
+    return promoted_strip(json_span_buf(&retained), out, err);
 }
 
 static enum fs_status fill_mirror(struct step_ctx *ctx, struct strbuf *out, struct err *err)
@@ -59,12 +51,10 @@ static enum fs_status fill_mirror(struct step_ctx *ctx, struct strbuf *out, stru
 /* True if the step's stream responds, and is a mirror of the promoted stream. */
 static bool has_mirror(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_read = step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_YES;
     const struct stream_info info = step_info_of(&reply);
-    bool is_mirror = is_read && stream_config_mirrors(&info.config, ctx->step->expect);
-    api_reply_end(&reply);
-    return is_mirror;
+    return is_read && stream_config_mirrors(&info.config, ctx->step->expect);
 }
 
 /* True if the promoted stream has no message before first_seq; false if it does not reply. */
@@ -105,14 +95,11 @@ static enum step_check evaluate_mirror(struct step_ctx *ctx, const struct stream
 static enum step_check check_mirrored(struct step_ctx *ctx)
 {
     struct stream_state successor = {0};
-    struct api_reply reply = {0};
-    enum step_check checked = step_query_expected_state(ctx, &successor);
-    checked =
-        checked == STEP_CHECK_YES ? step_query_stream(ctx, ctx->step->stream, &reply) : checked;
+    API_REPLY(reply);
+    TRY_CHECK(step_query_expected_state(ctx, &successor));
+    TRY_CHECK(step_query_stream(ctx, ctx->step->stream, &reply));
     const struct stream_info info = step_info_of(&reply);
-    checked = checked == STEP_CHECK_YES ? evaluate_mirror(ctx, &info, &successor) : checked;
-    api_reply_end(&reply);
-    return checked;
+    return evaluate_mirror(ctx, &info, &successor);
 }
 
 /* A server before 2.9.12 may still have the promoted stream's old config, as a mirror of the stream
@@ -121,36 +108,28 @@ static enum step_check check_mirrored(struct step_ctx *ctx)
 static enum fs_status resend_promoted_config(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct api_reply reported = {0}, reply = {0};
-    struct strbuf body;
-    enum fs_status status = ST_OK;
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reported);
+    API_REPLY(reply);
+    TEXT_BUF(body);
     enum step_check checked = step_query_expected(ctx, &reported);
     const struct stream_config config = step_info_of(&reported).config;
     if (checked != STEP_CHECK_YES || config.raw.length == 0 || config.is_mirror) {
-        status =
-            err_set(err, ST_REFUSED, "cannot confirm that %.100s accepts writes", step->expect);
+        return err_set(err, ST_REFUSED, "cannot confirm that %.100s accepts writes", step->expect);
     }
-    status =
-        status == ST_OK ? plan_read_config(config.raw.text, config.raw.length, &body, err) : status;
-    if (status == ST_OK) {
-        const struct api_request request = {.region = step_expect_region(step),
-                                            .subject = JS_SUBJECT(JS_STREAM_UPDATE, step->expect),
-                                            .body = body.text};
-        status = api_change(ctx->api, &ctx->right, &request, &reply, err);
-    }
-    api_reply_end(&reply);
-    api_reply_end(&reported);
-    strbuf_destroy(&body);
-    return status;
+    TRY(plan_read_config(config.raw.text, config.raw.length, &body, err));
+    const struct api_request request = {.region = step_expect_region(step),
+                                        .subject = JS_SUBJECT(JS_STREAM_UPDATE, step->expect),
+                                        .body = body.text};
+    return api_change(ctx->api, &ctx->right, &request, &reply, err);
 }
 
 /* Retries: a just-deleted stream may still hold its name, or a new server may not be ready. */
 static enum fs_status send_create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct wait wait = wait_begin(WAIT_MIRROR_CREATE);
-    enum fs_status status = step_send_with_presets(ctx, reply, err);
-    while (status == ST_OK && reply->outcome == OUTCOME_REFUSED && !wait_is_over(&wait)) {
+    TRY(step_send_with_presets(ctx, reply, err));
+    enum fs_status status = ST_OK;
+    while (reply->outcome == OUTCOME_REFUSED && !wait_is_over(&wait)) {
         bool is_cycle =
             reply->code == JS_ERR_INVALID_CONFIG && strstr(reply->text, "cycle") != NULL;
         if (!is_cycle && reply->code != JS_ERR_NAME_IN_USE && reply->code != JS_ERR_NO_PEERS) {
@@ -158,37 +137,33 @@ static enum fs_status send_create(struct step_ctx *ctx, struct api_reply *reply,
         }
         status = is_cycle ? resend_promoted_config(ctx, err) : ST_OK;
         (void)wait_pause(&wait);
-        status = status == ST_OK ? step_send_with_presets(ctx, reply, err) : status;
+        TRY(status);
+        TRY(step_send_with_presets(ctx, reply, err));
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span config = json_span_text(ctx->body);
     const char *region = ctx->step->region;
-    struct strbuf unchanged;
-    strbuf_init(&unchanged, alloc_heap());
-    enum fs_status status =
-        queue_has_window(config)
-            ? queue_consumers_prepare(ctx->api, &ctx->right, region, config, &unchanged, err)
-            : ST_OK;
-    strbuf_destroy(&unchanged);
-    status = status == ST_OK ? send_create(ctx, reply, err) : status;
-    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NAME_IN_USE) {
+    TEXT_BUF(unchanged);
+    if (queue_has_window(config)) {
+        TRY(queue_consumers_prepare(ctx->api, &ctx->right, region, config, &unchanged, err));
+    }
+    TRY(send_create(ctx, reply, err));
+    if (reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NAME_IN_USE) {
         (void)queue_consumers_remove(ctx->api, &ctx->right, region, config, NULL);
     }
-    return status;
+    return ST_OK;
 }
 
 /* True if the promoted stream's server is older than 2.10, which added `ts` to a stream's info. */
 static bool is_before_2_10(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
-    bool is_old = step_query_expected(ctx, &reply) == STEP_CHECK_YES &&
-                  json_has(json_span_buf(&reply.body), "type") && !step_info_of(&reply).has_ts;
-    api_reply_end(&reply);
-    return is_old;
+    API_REPLY(reply);
+    return step_query_expected(ctx, &reply) == STEP_CHECK_YES &&
+           json_has(json_span_buf(&reply.body), "type") && !step_info_of(&reply).has_ts;
 }
 
 /* Scale the mirror from one replica to the planned number. A new follower that finds a false cycle
@@ -198,17 +173,14 @@ static enum fs_status add_replicas(struct step_ctx *ctx, struct api_reply *reply
     const struct plan_step *step = ctx->step;
     step_await_mirror_start(ctx, WAIT_MIRROR_CREATE.limit_ns);
     api_reply_end(reply);
-    enum fs_status status = step_await_direct_copy(ctx, NULL, err);
-    if (status == ST_OK && is_before_2_10(ctx)) {
-        status = resend_promoted_config(ctx, err);
+    TRY(step_await_direct_copy(ctx, NULL, err));
+    if (is_before_2_10(ctx)) {
+        TRY(resend_promoted_config(ctx, err));
     }
-    if (status == ST_OK) {
-        status =
-            step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, step->stream), ctx->body, reply, err);
-    }
-    return status == ST_OK && reply->outcome != OUTCOME_REFUSED
+    TRY(step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, step->stream), ctx->body, reply, err));
+    return reply->outcome != OUTCOME_REFUSED
                ? mirror_link_restore(ctx->api, &ctx->right, step->region, step->stream, err)
-               : status;
+               : ST_OK;
 }
 
 /* ---- leftovers of the old stream ---- */
@@ -242,26 +214,22 @@ static bool has_gap(struct step_ctx *ctx)
 static bool delete_mirror(struct step_ctx *ctx, struct err *err)
 {
     const char *subject = JS_SUBJECT(JS_STREAM_DELETE, ctx->step->stream);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_proven =
         has_mirror(ctx) && step_prove(ctx, &reply, err) == ST_OK && reply.outcome == OUTCOME_OK;
-    bool is_gone = is_proven && step_change(ctx, subject, NULL, &reply, err) == ST_OK &&
-                   reply.outcome == OUTCOME_OK;
-    api_reply_end(&reply);
-    return is_gone;
+    return is_proven && step_change(ctx, subject, NULL, &reply, err) == ST_OK &&
+           reply.outcome == OUTCOME_OK;
 }
 
 static enum fs_status create_single(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const char *planned = ctx->body;
     const struct edit edit = {"num_replicas", "1"};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status = edit_object(planned, strlen(planned), &edit, 1, &body, err);
+    TEXT_BUF(body);
+    TRY(edit_object(planned, strlen(planned), &edit, 1, &body, err));
     ctx->body = body.text;
-    status = status == ST_OK ? step_create_mirror(ctx, reply, err) : status;
+    enum fs_status status = step_create_mirror(ctx, reply, err);
     ctx->body = planned;
-    strbuf_destroy(&body);
     return status;
 }
 
@@ -279,8 +247,8 @@ static enum fs_status create_and_scale(struct step_ctx *ctx, bool is_there, stru
     if (step_query_mirrored(ctx, &successor, &start, NULL) && start == MIRROR_STARTS_WHOLE) {
         return step_create_mirror(ctx, reply, err);
     }
-    enum fs_status status = create_single(ctx, reply, err);
-    return status == ST_OK && reply->outcome == OUTCOME_OK ? add_replicas(ctx, reply, err) : status;
+    TRY(create_single(ctx, reply, err));
+    return reply->outcome == OUTCOME_OK ? add_replicas(ctx, reply, err) : ST_OK;
 }
 
 /* The name is in use, perhaps by the mirror of an earlier attempt, which had no leader to respond. */
@@ -323,7 +291,6 @@ static void reserve_subjects(struct step_ctx *ctx)
 
 static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    enum fs_status status = ST_OK;
     bool is_there = has_mirror(ctx);
     for (int creates = 0; creates < CREATES_MOST; creates++) {
         if (is_there && has_gap(ctx)) {
@@ -339,12 +306,11 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
         if (!is_there) {
             wait_gone(ctx);
         }
-        status = create_and_scale(ctx, is_there, reply, err);
-        if (status == ST_OK && reply->code == JS_ERR_NAME_IN_USE && !is_there) {
-            status = continue_existing(ctx, reply, err);
+        TRY(create_and_scale(ctx, is_there, reply, err));
+        if (reply->code == JS_ERR_NAME_IN_USE && !is_there) {
+            TRY(continue_existing(ctx, reply, err));
         }
-        if (status != ST_OK ||
-            (reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NO_STREAM)) {
+        if (reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NO_STREAM) {
             break;
         }
         reserve_subjects(ctx);
@@ -353,7 +319,7 @@ static enum fs_status execute_mirror(struct step_ctx *ctx, struct api_reply *rep
             break;
         }
     }
-    return status;
+    return ST_OK;
 }
 
 const struct step_ops step_ops_mirror = {

@@ -39,12 +39,12 @@ static enum fs_status prune_chunks(struct step_ctx *ctx, const struct object_sto
 {
     uint64_t seq = 0;
     int64_t at_ns = 0;
-    enum fs_status status = object_find_chunk(store, id, &seq, &at_ns, err);
+    TRY(object_find_chunk(store, id, &seq, &at_ns, err));
     bool is_old = seq > 0 && seq < metadata->last_seq &&
                   (step_has_planned(ctx, "was_caught_up") || at_ns < metadata->last_ns - RECENT_NS);
-    return status == ST_OK && (is_old || was_removed(ctx, seq))
+    return (is_old || was_removed(ctx, seq))
                ? object_purge_chunks(store, &ctx->right, id, seq, purged, err)
-               : status;
+               : ST_OK;
 }
 
 void step_purge_urgent_names(struct step_ctx *ctx, const char *stream, struct api_reply *reply)

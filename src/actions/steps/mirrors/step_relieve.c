@@ -12,7 +12,6 @@
 
 #include "actions/steps/step.h"
 #include "actions/steps/step_each.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/plan/plan_relieve.h"
 
@@ -127,25 +126,23 @@ static bool may_have_successor(const struct step_ctx *ctx, struct json_span info
     return is_silent(info);
 }
 
-static enum fs_status step_down_consumer(struct step_ctx *ctx, struct json_span row, void *context,
+static enum fs_status step_down_consumer(struct step_ctx *ctx, struct json_span row, void *,
                                          struct err *err)
 {
     char name[STREAM_NAME_BYTES];
-    struct api_reply reply = {0};
-    (void)context;
+    API_REPLY(reply);
     bool is_named = json_get_text(row, "name", name, sizeof(name)) ||
                     consumer_read_name(json_get(row, "config"), name, sizeof(name));
     if (!is_named || !(can_move(ctx, row) || is_silent(row))) {
         return ST_OK;
     }
     const char *body = may_have_successor(ctx, row) ? ctx->body : NULL;
-    enum fs_status status = step_change(
-        ctx, JS_SUBJECT(JS_CONSUMER_STEPDOWN, ctx->step->stream, name), body, &reply, err);
-    if (status == ST_OK && reply.is_denied) {
-        status = err_set(err, ST_REFUSED, "%s", reply.text);
+    TRY(step_change(ctx, JS_SUBJECT(JS_CONSUMER_STEPDOWN, ctx->step->stream, name), body, &reply,
+                    err));
+    if (reply.is_denied) {
+        return err_set(err, ST_REFUSED, "%s", reply.text);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status step_down_consumers(struct step_ctx *ctx, struct err *err)
@@ -164,12 +161,12 @@ static enum fs_status step_down(struct step_ctx *ctx, struct api_reply *reply, s
     if (is_of_consumers(ctx)) {
         return step_down_consumers(ctx, err);
     }
-    enum fs_status status = step_send(ctx, reply, err);
-    if (status == ST_OK && step_has_planned(ctx, PLAN_WITH_CONSUMERS) && !relieve->has_consumers &&
+    TRY(step_send(ctx, reply, err));
+    if (step_has_planned(ctx, PLAN_WITH_CONSUMERS) && !relieve->has_consumers &&
         check_consumers(ctx) == STEP_CHECK_NO) {
         (void)step_down_consumers(ctx, &(struct err){0});
     }
-    return status;
+    return ST_OK;
 }
 
 /* A refusal is read back too, because an election may have come between the read and the request. */
@@ -178,9 +175,11 @@ static enum fs_status execute_relieve(struct step_ctx *ctx, struct api_reply *re
 {
     enum step_check checked = STEP_CHECK_NO;
     for (struct wait wait = step_wait(ctx, WAIT_RELIEVED); checked != STEP_CHECK_YES;) {
-        enum fs_status status = checked == STEP_CHECK_NO ? step_down(ctx, reply, err) : ST_OK;
-        if (status != ST_OK || reply->is_denied || !wait_pause(&wait)) {
-            return status;
+        if (checked == STEP_CHECK_NO) {
+            TRY(step_down(ctx, reply, err));
+        }
+        if (reply->is_denied || !wait_pause(&wait)) {
+            return ST_OK;
         }
         checked = check_relieved(ctx);
     }

@@ -13,7 +13,6 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
@@ -48,11 +47,8 @@ static enum step_check report_renewed(struct step_ctx *ctx, bool is_new)
 
 static enum step_check check_renewed(struct step_ctx *ctx)
 {
-    enum step_check checked = step_check_stream(ctx);
+    TRY_CHECK(step_check_stream(ctx));
     const struct stream_info info = step_info_of(&ctx->info);
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
     if (!is_renewed(ctx, &info)) {
         return report_renewed(ctx, false);
     }
@@ -88,13 +84,11 @@ static enum fs_status delete_old(struct step_ctx *ctx, struct api_reply *reply, 
                        step->expect);
     }
     bool follows = held == STEP_CHECK_NO && tail_mirror_origin(step->stream) != NULL;
-    enum fs_status status = follows ? tail_prove_copy(ctx, &info.state, err) : ST_OK;
-    if (status == ST_OK) {
-        status = queue_consumers_remove(ctx->api, &ctx->right, step->region, info.config.raw, err);
+    if (follows) {
+        TRY(tail_prove_copy(ctx, &info.state, err));
     }
-    return status == ST_OK
-               ? step_change(ctx, JS_SUBJECT(JS_STREAM_DELETE, step->stream), NULL, reply, err)
-               : status;
+    TRY(queue_consumers_remove(ctx->api, &ctx->right, step->region, info.config.raw, err));
+    return step_change(ctx, JS_SUBJECT(JS_STREAM_DELETE, step->stream), NULL, reply, err);
 }
 
 static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struct api_reply *reply,
@@ -108,27 +102,20 @@ static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struc
         return err_set(err, ST_INVALID, "the step does not describe a tail mirror");
     }
     (void)json_get_i64(step_body(ctx), "num_replicas", &spec.replicas);
-    struct strbuf config, marked;
-    strbuf_init(&config, alloc_heap());
-    strbuf_init(&marked, alloc_heap());
+    TEXT_BUF(config);
+    TEXT_BUF(marked);
     tail_mirror_put_config(&spec, &config);
-    enum fs_status status = config.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
-    if (status == ST_OK) {
-        status = auto_mark_put(json_span_buf(&config), &marked, err);
-    }
-    if (status == ST_OK) {
-        strbuf_reset(&config);
-        status = queue_consumers_prepare(ctx->api, &ctx->right, ctx->step->region,
-                                         json_span_buf(&marked), &config, err);
-    }
-    status = status == ST_OK ? step_send_body(ctx, config.text, reply, err) : status;
-    if (status == ST_OK && reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NAME_IN_USE) {
+    TRY(strbuf_check(&config, err));
+    TRY(auto_mark_put(json_span_buf(&config), &marked, err));
+    strbuf_reset(&config);
+    TRY(queue_consumers_prepare(ctx->api, &ctx->right, ctx->step->region, json_span_buf(&marked),
+                                &config, err));
+    TRY(step_send_body(ctx, config.text, reply, err));
+    if (reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NAME_IN_USE) {
         (void)queue_consumers_remove(ctx->api, &ctx->right, ctx->step->region,
                                      json_span_buf(&config), NULL);
     }
-    strbuf_destroy(&marked);
-    strbuf_destroy(&config);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -148,17 +135,17 @@ static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *repl
     /* delete_old() proves that the tail mirror is only a copy.
      * The start was read before the delete, and can only be too early. A run that dies between the
      * two requests leaves the origin without a tail mirror until the resume creates one. */
-    enum fs_status status = delete_old(ctx, reply, err);
-    if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
-        return status;
+    TRY(delete_old(ctx, reply, err));
+    if (reply->outcome == OUTCOME_REFUSED) {
+        return ST_OK;
     }
     ctx->was_sent = true;
-    status = create_new(ctx, mirror.last_seq + 1, reply, err);
-    if (status == ST_OK && reply->outcome == OUTCOME_OK) { /* the reply is the new STREAM.INFO */
+    TRY(create_new(ctx, mirror.last_seq + 1, reply, err));
+    if (reply->outcome == OUTCOME_OK) { /* the reply is the new STREAM.INFO */
         const struct stream_info info = step_info_of(reply);
         reply->is_confirmed = report_renewed(ctx, is_renewed(ctx, &info)) == STEP_CHECK_YES;
     }
-    return status;
+    return ST_OK;
 }
 
 const struct step_ops step_ops_renew_tail = {
@@ -171,10 +158,9 @@ const struct step_ops step_ops_renew_tail = {
 
 static enum step_check check_mirror_deleted(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     bool is_gone = checked == STEP_CHECK_NO && reply.code == JS_ERR_NO_STREAM;
-    api_reply_end(&reply);
     if (!is_gone && checked != STEP_CHECK_YES) {
         return checked;
     }

@@ -47,30 +47,28 @@ static void put_body(struct strbuf *body, uint64_t seq, const char *key, struct 
 static enum fs_status query_next(struct eraser *eraser, struct copy_stream stream, uint64_t from,
                                  struct json_span subject, struct api_reply *reply)
 {
-    struct strbuf body;
+    AUTO(strbuf_destroy) struct strbuf body = {0};
     put_body(&body, from, "next_by_subj", subject);
-    enum fs_status status = body.has_failed ? err_set(eraser->err, ST_NO_MEMORY, "out of memory")
-                                            : copy_query(&eraser->scan->pair, JS_MSG_GET, stream,
-                                                         body.text, reply, eraser->err);
-    strbuf_destroy(&body);
-    return status;
+    TRY(strbuf_check(&body, eraser->err));
+    return copy_query(&eraser->scan->pair, JS_MSG_GET, stream, body.text, reply, eraser->err);
 }
 
 /* ST_OK if the origin has no message on the subject from first to last; ST_AGAIN if it has one. */
 static enum fs_status prove_absent(struct eraser *eraser, struct json_span subject, uint64_t first,
                                    uint64_t last)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = query_next(eraser, eraser->scan->pair.origin, first, subject, &reply);
     uint64_t found = json_u64(json_span_buf(&reply.body), "message.seq");
-    api_reply_end(&reply);
     if (status == ST_OK && found <= last) {
         return err_set(eraser->err, ST_AGAIN, "the origin has the message %" PRIu64 " after all",
                        found);
     }
     /* An origin that has lost everything gives the same reply. */
-    return status == ST_OK || status == ST_END ? copy_prove_intact(eraser->scan, eraser->err)
-                                               : status;
+    if (status == ST_OK || status == ST_END) {
+        return copy_prove_intact(eraser->scan, eraser->err);
+    }
+    return status;
 }
 
 static enum fs_status send_change(struct step_ctx *ctx, const char *prefix,
@@ -84,29 +82,29 @@ static enum fs_status send_change(struct step_ctx *ctx, const char *prefix,
         return err_set(err, ST_REFUSED, "the repair was interrupted");
     }
     enum fs_status status = body->has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
+                                ? err_no_memory(err)
                                 : api_change(ctx->api, &ctx->right, &request, reply, err);
     ctx->was_sent = ctx->was_sent || (status == ST_OK && reply->outcome != OUTCOME_REFUSED);
-    return status == ST_OK && reply->outcome != OUTCOME_OK
+    TRY(status);
+    return reply->outcome != OUTCOME_OK
                ? err_set(err, ST_REFUSED, "%.200s: %.250s", subject, reply->text)
-               : status;
+               : ST_OK;
 }
 
 /* Purge the copy's messages up to `last`: those of the subject, or all if it is missing. */
 static enum fs_status purge(struct eraser *eraser, struct json_span subject, uint64_t last)
 {
-    struct strbuf body;
+    AUTO(strbuf_destroy) struct strbuf body = {0};
     put_body(&body, last + 1, "filter", subject);
-    enum fs_status status = send_change(eraser->ctx, JS_STREAM_PURGE, eraser->stream, &body,
-                                        eraser->reply, eraser->err);
-    strbuf_destroy(&body);
-    eraser->erased += status == ST_OK ? json_u64(json_span_buf(&eraser->reply->body), "purged") : 0;
-    return status;
+    TRY(send_change(eraser->ctx, JS_STREAM_PURGE, eraser->stream, &body, eraser->reply,
+                    eraser->err));
+    eraser->erased += json_u64(json_span_buf(&eraser->reply->body), "purged");
+    return ST_OK;
 }
 
 static enum fs_status delete_one(struct eraser *eraser, uint64_t seq, uint64_t origin_seq)
 {
-    struct strbuf body;
+    AUTO(strbuf_destroy) struct strbuf body = {0};
     if (!eraser->may_delete) {
         return err_set(eraser->err, ST_REFUSED,
                        "%.255s denies deletes, and no purge names only its message %" PRIu64
@@ -115,18 +113,15 @@ static enum fs_status delete_one(struct eraser *eraser, uint64_t seq, uint64_t o
     }
     enum fs_status status = prove_absent(eraser, json_span_text("\">\""), origin_seq, origin_seq);
     put_body(&body, seq, NULL, json_span(NULL, 0));
-    if (status == ST_OK) {
-        status = send_change(eraser->ctx, JS_MSG_DELETE, eraser->stream, &body, eraser->reply,
-                             eraser->err);
-    }
-    strbuf_destroy(&body);
-    eraser->erased += status == ST_OK ? 1 : 0;
-    return status;
+    TRY(status);
+    TRY(send_change(eraser->ctx, JS_MSG_DELETE, eraser->stream, &body, eraser->reply, eraser->err));
+    eraser->erased++;
+    return ST_OK;
 }
 
 static enum fs_status erase_one(struct eraser *eraser, uint64_t seq, uint64_t origin_seq)
 {
-    struct api_reply found = {0};
+    API_REPLY(found);
     uint64_t before = eraser->erased;
     enum fs_status status = query_next(eraser, eraser->stream, seq, json_span(NULL, 0), &found);
     struct json_span subject = json_get(json_span_buf(&found.body), "message.subject");
@@ -139,7 +134,6 @@ static enum fs_status erase_one(struct eraser *eraser, uint64_t seq, uint64_t or
             status = purge(eraser, subject, seq);
         }
     }
-    api_reply_end(&found);
     if (status == ST_OK && eraser->erased == before) {
         status = delete_one(eraser, seq, origin_seq);
     }
@@ -158,9 +152,9 @@ static enum fs_status purge_head(struct eraser *eraser, size_t *ranges)
     if (last == NULL) {
         return ST_OK;
     }
-    enum fs_status status = prove_absent(eraser, json_span_text("\">\""), 1,
-                                         last->origin_first + (last->last - last->first));
-    return status == ST_OK ? purge(eraser, json_span(NULL, 0), last->last) : status;
+    TRY(prove_absent(eraser, json_span_text("\">\""), 1,
+                     last->origin_first + (last->last - last->first)));
+    return purge(eraser, json_span(NULL, 0), last->last);
 }
 
 /* The newest messages go first, so that one purge removes all of a subject. */
@@ -168,45 +162,38 @@ static enum fs_status erase_all(struct eraser *eraser)
 {
     const struct seq_set *excess = eraser->excess;
     size_t purged = 0;
-    enum fs_status status = purge_head(eraser, &purged);
-    for (size_t i = excess->count; i > purged && status == ST_OK; i--) {
+    TRY(purge_head(eraser, &purged));
+    for (size_t i = excess->count; i > purged; i--) {
         const struct seq_range *range = &excess->ranges[i - 1];
-        for (uint64_t seq = range->last; seq >= range->first && status == ST_OK; seq--) {
+        for (uint64_t seq = range->last; seq >= range->first; seq--) {
             if (eraser->is_exact && eraser->erased >= excess->total) {
                 return ST_OK;
             }
-            status = erase_one(eraser, seq, range->origin_first + (seq - range->first));
+            TRY(erase_one(eraser, seq, range->origin_first + (seq - range->first)));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* settings: what the plan confirmed. They are applied only while the origin still has them. */
 static enum fs_status update_mirror(struct step_ctx *ctx, struct copy_scan *scan,
                                     struct api_reply *reply, struct err *err)
 {
-    struct strbuf settings, config, body;
-    strbuf_init(&settings, alloc_heap());
-    strbuf_init(&config, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(settings);
+    TEXT_BUF(config);
+    TEXT_BUF(body);
     enum fs_status status = copy_prove_intact(scan, err);
     struct json_span mirror = copy_config_of(&scan->mirror_info);
     (void)copy_find_changes(scan, &settings, NULL);
-    if (status == ST_OK && strcmp(settings.text, ctx->step->body) != 0) {
-        status = err_set(err, ST_REFUSED, "the limits have changed since the plan: plan again");
+    TRY(status);
+    if (strcmp(settings.text, ctx->step->body) != 0) {
+        return err_set(err, ST_REFUSED, "the limits have changed since the plan: plan again");
     }
-    status = status == ST_OK ? plan_read_config(mirror.text, mirror.length, &config, err) : status;
-    if (status == ST_OK &&
-        !copy_apply_settings(json_span_buf(&config), json_span_buf(&settings), &body)) {
-        status = err_set(err, ST_INVALID, "the mirror's config cannot be edited");
+    TRY(plan_read_config(mirror.text, mirror.length, &config, err));
+    if (!copy_apply_settings(json_span_buf(&config), json_span_buf(&settings), &body)) {
+        return err_set(err, ST_INVALID, "the mirror's config cannot be edited");
     }
-    if (status == ST_OK) {
-        status = send_change(ctx, JS_STREAM_UPDATE, scan->pair.mirror, &body, reply, err);
-    }
-    strbuf_destroy(&body);
-    strbuf_destroy(&config);
-    strbuf_destroy(&settings);
-    return status;
+    return send_change(ctx, JS_STREAM_UPDATE, scan->pair.mirror, &body, reply, err);
 }
 
 /* The servers copy the tail mirror's messages to its new replicas. */
@@ -217,24 +204,17 @@ static enum fs_status add_tail_replicas(struct step_ctx *ctx, const struct copy_
     if (scan->tail[0] == '\0') {
         return err_set(err, ST_REFUSED, "the tail mirror has changed since the plan: plan again");
     }
-    struct api_reply info = {0};
-    struct strbuf config, body;
-    strbuf_init(&config, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(info);
+    TEXT_BUF(config);
+    TEXT_BUF(body);
     const struct edit edit = {"num_replicas", replicas};
     enum fs_status status =
         copy_query(&scan->pair, JS_STREAM_INFO, copy_tail_of(scan), NULL, &info, err);
     struct json_span tail = copy_config_of(&info);
-    status = status == ST_OK ? plan_read_config(tail.text, tail.length, &config, err) : status;
-    status =
-        status == ST_OK ? edit_object(config.text, config.length, &edit, 1, &body, err) : status;
-    if (status == ST_OK) {
-        status = send_change(ctx, JS_STREAM_UPDATE, copy_tail_of(scan), &body, reply, err);
-    }
-    strbuf_destroy(&body);
-    strbuf_destroy(&config);
-    api_reply_end(&info);
-    return status;
+    TRY(status);
+    TRY(plan_read_config(tail.text, tail.length, &config, err));
+    TRY(edit_object(config.text, config.length, &edit, 1, &body, err));
+    return send_change(ctx, JS_STREAM_UPDATE, copy_tail_of(scan), &body, reply, err);
 }
 
 /* ST_OK if the scan allows what the step was confirmed for. most is NULL if it may not erase. */
@@ -268,7 +248,7 @@ static enum fs_status execute_repair(struct step_ctx *ctx, struct api_reply *rep
                                    .mirror = {step->region, step->stream},
                                    .rollback = rollback,
                                    .with_tail = step_has_planned(ctx, PLAN_TAIL)};
-    struct copy_scan scan;
+    AUTO(copy_scan_end) struct copy_scan scan = {0};
     copy_scan(&pair, &scan);
     const struct stream_config config = step_info_of(&scan.mirror_info).config;
     struct eraser mirror = {ctx, &scan, pair.mirror, &scan.excess, .reply = reply, .err = err};
@@ -281,31 +261,34 @@ static enum fs_status execute_repair(struct step_ctx *ctx, struct api_reply *rep
     tail.may_delete = true;
     tail.may_purge = scan.tail_excess.total > DELETES_MOST;
     tail.is_exact = !copy_drops_messages(copy_config_of(&scan.origin_info));
-    enum fs_status status = check_scan(&scan, most, err);
+    TRY(check_scan(&scan, most, err));
     /* The tail mirror goes first, because the mirror's excess says what to erase there: after a
      * crash the next scan still finds it. The limits go last, when they delete only what the
      * origin's own have. */
-    status = status == ST_OK && most != NULL ? erase_all(&tail) : status;
-    status = status == ST_OK && most != NULL ? erase_all(&mirror) : status;
+    if (most != NULL) {
+        TRY(erase_all(&tail));
+    }
+    if (most != NULL) {
+        TRY(erase_all(&mirror));
+    }
     bool updates = step->body != NULL && scan.settings.length > 0;
-    status = status == ST_OK && updates ? update_mirror(ctx, &scan, reply, err) : status;
+    if (updates) {
+        TRY(update_mirror(ctx, &scan, reply, err));
+    }
     const char *replicas = plan_step_value(step, TAIL_MIRROR_REPLICAS);
-    if (status == ST_OK && replicas != NULL) {
-        status = add_tail_replicas(ctx, &scan, replicas, reply, err);
+    if (replicas != NULL) {
+        TRY(add_tail_replicas(ctx, &scan, replicas, reply, err));
     }
-    if (status == ST_OK) {
-        reply->code = 0;
-        char of_tail[64] = "";
-        if (!step_is_across_domains(ctx)) { /* across domains there are no tail mirrors */
-            (void)snprintf(of_tail, sizeof(of_tail), ", and %" PRIu64 " from the tail mirror",
-                           tail.erased);
-        }
-        (void)step_done(reply, "%" PRIu64 " erased from the mirror%s%s%s", mirror.erased, of_tail,
-                        replicas != NULL ? ", which now has more replicas" : "",
-                        updates ? "; the mirror has its origin's limits" : "");
+    reply->code = 0;
+    char of_tail[64] = "";
+    if (!step_is_across_domains(ctx)) { /* across domains there are no tail mirrors */
+        (void)snprintf(of_tail, sizeof(of_tail), ", and %" PRIu64 " from the tail mirror",
+                       tail.erased);
     }
-    copy_scan_end(&scan);
-    return status;
+    (void)step_done(reply, "%" PRIu64 " erased from the mirror%s%s%s", mirror.erased, of_tail,
+                    replicas != NULL ? ", which now has more replicas" : "",
+                    updates ? "; the mirror has its origin's limits" : "");
+    return ST_OK;
 }
 
 /* A repair holds the lock that a failover needs, so it does not wait for a silent origin. */

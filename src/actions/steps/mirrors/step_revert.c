@@ -42,33 +42,30 @@ static void outlast_raft_log(const struct step_ctx *ctx, const struct stream_con
 static enum fs_status send_reverted(struct step_ctx *ctx, const struct stream_info *info,
                                     struct api_reply *reply, struct err *err)
 {
-    struct overrides_review review;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status =
-        overrides_review(info, alloc_heap(), &review)
-            ? plan_read_config(review.config.text, review.config.length, &body, err)
-            : err_set(err, ST_INVALID, "the config of %.255s cannot be edited", ctx->step->expect);
-    bool has_obsolete = review.obsolete.length > 0;
-    if (status == ST_OK && has_obsolete) {
-        status = step_change(ctx, ctx->step->subject, body.text, reply, err);
+    AUTO(overrides_review_end) struct overrides_review review = {0};
+    TEXT_BUF(body);
+    if (!overrides_review(info, alloc_heap(), &review)) {
+        return err_set(err, ST_INVALID, "the config of %.255s cannot be edited", ctx->step->expect);
     }
-    if (status == ST_OK && (!has_obsolete || reply->outcome == OUTCOME_OK)) {
+    TRY(plan_read_config(review.config.text, review.config.length, &body, err));
+    bool has_obsolete = review.obsolete.length > 0;
+    if (has_obsolete) {
+        TRY(step_change(ctx, ctx->step->subject, body.text, reply, err));
+    }
+    if (!has_obsolete || reply->outcome == OUTCOME_OK) {
         const struct stream_config reverted = stream_config_of(json_span_buf(&body));
         outlast_raft_log(ctx, &info->config, &reverted);
-        status = step_done(reply, "reverted %.200s%s%.200s",
-                           has_obsolete ? review.obsolete.text : "nothing",
-                           review.needed.length > 0 ? "; still needed: " : "", review.needed.text);
+        TRY(step_done(reply, "reverted %.200s%s%.200s",
+                      has_obsolete ? review.obsolete.text : "nothing",
+                      review.needed.length > 0 ? "; still needed: " : "", review.needed.text));
     }
-    strbuf_destroy(&body);
-    overrides_review_end(&review);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status execute_revert(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const char *name = ctx->step->expect;
-    struct api_reply report = {0};
+    API_REPLY(report);
     struct stream_info info;
     struct wait wait = wait_begin(WAIT_CLEANUP);
     bool is_settled = false;
@@ -81,7 +78,6 @@ static enum fs_status execute_revert(struct step_ctx *ctx, struct api_reply *rep
         is_settled
             ? send_reverted(ctx, &info, reply, err)
             : err_set(err, ST_REFUSED, "%.255s is missing, moving or without a leader", name);
-    api_reply_end(&report);
     if ((status != ST_OK || reply->outcome != OUTCOME_OK) && step_has_planned(ctx, PLAN_MAY_FAIL)) {
         step_note(ctx, "WARN: %.100s may still have overrides: %.300s. Run `farshore plan repair`",
                   name, status != ST_OK ? err->text : reply->text);

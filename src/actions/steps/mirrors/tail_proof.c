@@ -19,7 +19,7 @@ static enum fs_status query_sourced(struct step_ctx *ctx, const struct stream_st
                                     struct stored_message *out, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = stored_message_query(ctx->api, step->region, step->stream,
                                                  tail->last_seq, &reply, out, err);
     if (status == ST_END) {
@@ -30,7 +30,6 @@ static enum fs_status query_sourced(struct step_ctx *ctx, const struct stream_st
     *out = (struct stored_message){
         .seq = has_headers ? step_source_of(out->headers, out->header_bytes) : 0,
         .at_ns = out->at_ns};
-    api_reply_end(&reply);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -40,15 +39,14 @@ static enum step_check check_origin(struct step_ctx *ctx, const char *origin,
 {
     struct stream_state state = {0};
     struct stored_message own = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
-    enum step_check checked = step_query_state(ctx, origin, &state);
-    if (checked != STEP_CHECK_YES || state.last_seq < sourced->seq) {
-        return checked == STEP_CHECK_YES ? STEP_CHECK_NO : checked;
+    TRY_CHECK(step_query_state(ctx, origin, &state));
+    if (state.last_seq < sourced->seq) {
+        return STEP_CHECK_NO;
     }
     enum fs_status status =
         stored_message_query(ctx->api, ctx->step->region, origin, sourced->seq, &reply, &own, &err);
-    api_reply_end(&reply);
     if (status != ST_OK && status != ST_END) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
     }
@@ -61,9 +59,11 @@ enum fs_status tail_prove_copy(struct step_ctx *ctx, const struct stream_state *
 {
     const char *origin = tail_mirror_origin(ctx->step->stream);
     struct stored_message sourced = {0};
-    enum fs_status status = tail->messages > 0 ? query_sourced(ctx, tail, &sourced, err) : ST_OK;
-    if (status != ST_OK || sourced.seq == 0) {
-        return status;
+    if (tail->messages > 0) {
+        TRY(query_sourced(ctx, tail, &sourced, err));
+    }
+    if (sourced.seq == 0) {
+        return ST_OK;
     }
     enum step_check checked = check_origin(ctx, origin, &sourced);
     return checked != STEP_CHECK_NO

@@ -36,17 +36,13 @@ enum fs_status drain_mark_put(const char *stream, struct json_span config, uint6
                               struct strbuf *out, struct err *err)
 {
     char parking[SUBJECT_PARKING_BYTES], mark[MARK_BYTES];
-    struct strbuf subjects;
-    strbuf_init(&subjects, alloc_heap());
+    TEXT_BUF(subjects);
     (void)snprintf(mark, sizeof(mark), SUBJECT_PARKING "%s" MARK "%" PRIu64, stream, seq);
     JSON_PUT(&subjects, JSON_LIST("subjects", JSON_TEXT(NULL, subject_parking_of(stream, parking)),
                                   JSON_TEXT(NULL, mark)));
-    enum fs_status status = subjects.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : plan_renew_subjects(config.text, config.length, subjects.text,
-                                                      subjects.length, out, err);
-    strbuf_destroy(&subjects);
-    return status;
+    TRY(strbuf_check(&subjects, err));
+    return plan_renew_subjects(config.text, config.length, subjects.text, subjects.length, out,
+                               err);
 }
 
 /* The last drain before the step that waited for the step's stream; NULL if there is none. */
@@ -72,16 +68,13 @@ void drain_mark_origin(struct step_ctx *ctx)
     const struct plan_step *drain = find_drain(ctx);
     const char *drained = drain != NULL ? step_value_of(ctx, drain->stream, STEP_DRAINED) : NULL;
     uint64_t seq = json_u64(json_span_text(drained), PLAN_SUCCESSOR_SEQ);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_info origin;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     if (drained != NULL && step_query_info(ctx, drain->stream, &reply, &origin) == STEP_CHECK_YES &&
         origin.config.is_fenced &&
         drain_mark_put(drain->stream, origin.config.raw, seq, &body, NULL) == ST_OK) {
         (void)step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, drain->stream), body.text, &reply,
                           NULL);
     }
-    strbuf_destroy(&body);
-    api_reply_end(&reply);
 }

@@ -54,7 +54,7 @@ void relocate_create_anchors(struct step_ctx *ctx)
     const char *stream = ctx->step->stream;
     for (int i = 1; i <= RELOCATE_ANCHORS; i++) {
         char name[NAME_BYTES];
-        struct api_reply reply = {0};
+        API_REPLY(reply);
         (void)snprintf(name, sizeof(name), RELOCATE_ANCHOR_PREFIX "%d", i);
         const char *body = JSON_BODY(JSON_TEXT("stream_name", stream),
                                      JSON_NESTED("config", JSON_TEXT("durable_name", name),
@@ -65,23 +65,21 @@ void relocate_create_anchors(struct step_ctx *ctx)
                                             .body = body,
                                             .is_unanswered = true};
         (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
-        api_reply_end(&reply);
     }
 }
 
 void relocate_delete_consumer(struct step_ctx *ctx, const char *name)
 {
     const char *subject = JS_SUBJECT(JS_CONSUMER_DELETE, ctx->step->stream, name);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = ctx->step->region, .subject = subject, .wait_ns = NS_PER_S};
     (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
-    api_reply_end(&reply);
 }
 
 void relocate_delete_anchors(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *subject = JS_SUBJECT(JS_CONSUMER_NAMES, ctx->step->stream);
     char name[NAME_BYTES];
     if (relocate_needs_anchors(ctx) && step_query(ctx, subject, NULL, &reply) == STEP_CHECK_YES) {
@@ -92,7 +90,6 @@ void relocate_delete_anchors(struct step_ctx *ctx)
             }
         }
     }
-    api_reply_end(&reply);
 }
 
 /* ---- one replica ---- */
@@ -135,7 +132,7 @@ enum fs_status relocate_await_quiet(struct step_ctx *ctx, const struct position 
     bool is_quiet = false, is_confirmed = false;
     for (int i = 0; i < QUIET_TRIES && !is_quiet && !(i > 0 && step_is_stopping(ctx)); i++) {
         struct json_span config = {0};
-        struct api_reply info = {0};
+        API_REPLY(info);
         ctx->body = "\"true\"";
         status = step_update(ctx, renew_quiet, reply, err);
         if (status == ST_OK && reply->outcome != OUTCOME_REFUSED) {
@@ -148,7 +145,6 @@ enum fs_status relocate_await_quiet(struct step_ctx *ctx, const struct position 
             ctx->body = "";
             status = is_quiet ? step_send_renewed(ctx, renew_quiet, config, reply, err) : status;
         }
-        api_reply_end(&info);
         ctx->body = planned;
         if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
             return status;
@@ -182,23 +178,19 @@ static void take_unplaced(void *context, const struct listed_config *row)
 }
 
 static enum fs_status renew_replicas(const char *config, size_t config_bytes, const char *count,
-                                     size_t count_bytes, struct strbuf *out, struct err *err)
+                                     size_t, struct strbuf *out, struct err *err)
 {
-    (void)count_bytes;
     const struct edit edit = {"num_replicas", count};
-    struct strbuf read;
-    strbuf_init(&read, out->alloc);
-    enum fs_status status = plan_read_config(config, config_bytes, &read, err);
-    status = status == ST_OK ? edit_object(read.text, read.length, &edit, 1, out, err) : status;
-    strbuf_destroy(&read);
-    return status;
+    TEXT_BUF_IN(read, out->alloc);
+    TRY(plan_read_config(config, config_bytes, &read, err));
+    return edit_object(read.text, read.length, &edit, 1, out, err);
 }
 
 /* True if two servers list the stream without a placement, as after an application's update during
  * its move. A detached stream does not respond, so its config comes from their JSZ. */
 static bool find_detached(struct step_ctx *ctx, struct strbuf *config)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct config_search search = {.step = ctx->step, .config = config};
     size_t holders = 0;
     if (ctx->options != NULL && ctx->options->has_no_system_account) {
@@ -212,17 +204,13 @@ static bool find_detached(struct step_ctx *ctx, struct strbuf *config)
         listed_configs(data.text, data.length, take_unplaced, &search);
         holders += search.is_found ? 1 : 0;
     }
-    api_reply_end(&reply);
     return holders > 1 && !config->has_failed;
 }
 
 bool relocate_is_detached(struct step_ctx *ctx)
 {
-    struct strbuf config;
-    strbuf_init(&config, alloc_heap());
-    bool is_detached = relocate_is_fragile(ctx) && find_detached(ctx, &config);
-    strbuf_destroy(&config);
-    return is_detached;
+    TEXT_BUF(config);
+    return relocate_is_fragile(ctx) && find_detached(ctx, &config);
 }
 
 static bool is_halted(void *context)
@@ -236,9 +224,8 @@ static bool is_halted(void *context)
  * is_seen, api_change() also sends it to a stream that it cannot read first. */
 static bool send_halt(struct step_ctx *ctx, struct json_span config)
 {
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(body);
     enum fs_status status = renew_replicas(config.text, config.length, "2", 1, &body, NULL);
     const struct api_request request = {.region = ctx->step->region,
                                         .subject = ctx->step->subject,
@@ -249,18 +236,14 @@ static bool send_halt(struct step_ctx *ctx, struct json_span config)
                    api_change(ctx->api, &ctx->right, &request, &reply, NULL) == ST_OK &&
                    reply.outcome != OUTCOME_REFUSED;
     ctx->was_sent = ctx->was_sent || is_sent;
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
     return is_sent;
 }
 
 bool relocate_halt_detached(struct step_ctx *ctx)
 {
-    struct strbuf config;
-    strbuf_init(&config, alloc_heap());
+    TEXT_BUF(config);
     bool is_sent = relocate_is_fragile(ctx) && find_detached(ctx, &config) &&
                    send_halt(ctx, json_span_buf(&config));
-    strbuf_destroy(&config);
     if (is_sent) {
         step_show_status(ctx,
                          "another client's update has disrupted the move: repairing the stream");
@@ -271,13 +254,12 @@ bool relocate_halt_detached(struct step_ctx *ctx)
 static bool halt_if_circling(struct step_ctx *ctx, struct watch *watch, const struct position *at)
 {
     struct json_span config = {0};
-    struct api_reply info = {0};
+    API_REPLY(info);
     if (!watch->has_seen_move || text_equal(at->region, ctx->step->expect) ||
         clock_mono_ns() - watch->led_ns < ELECTION_LEAST_NS || ++watch->returns < RETURNS_MOST) {
         return false;
     }
     bool is_sent = step_query_config(ctx, &info, &config, NULL) == ST_OK && send_halt(ctx, config);
-    api_reply_end(&info);
     if (is_sent) {
         step_show_status(ctx, "the new replica gets no copy, because the leader keeps "
                               "changing: repairing the stream");
@@ -308,8 +290,7 @@ enum halt relocate_halt_if_needed(struct step_ctx *ctx, struct watch *watch,
 /* True if each consumer has a leader, and its state on all of its replicas. */
 static bool are_consumers_current(struct step_ctx *ctx)
 {
-    struct strbuf list;
-    strbuf_init(&list, alloc_heap());
+    TEXT_BUF(list);
     bool is_current = api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list,
                                          NULL, NULL) == ST_OK;
     for (struct json_list rows = json_list(json_span_buf(&list), "");
@@ -320,7 +301,6 @@ static bool are_consumers_current(struct step_ctx *ctx)
             is_current = peer.is_current;
         }
     }
-    strbuf_destroy(&list);
     return is_current;
 }
 

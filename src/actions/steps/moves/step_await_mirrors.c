@@ -33,11 +33,10 @@ bool step_wake_mirror(const struct step_ctx *ctx, const char *mirror,
         *woken_ns = now_ns - silent_ns;
     }
     if (info->config.num_replicas > 1 && info->is_led && now_ns - *woken_ns >= wait_ns) {
-        struct api_reply reply = {0};
+        API_REPLY(reply);
         const struct api_request request = {.region = ctx->step->region,
                                             .subject = JS_SUBJECT(JS_STREAM_STEPDOWN, mirror)};
         (void)api_change(api_for_step(ctx->api, DO_NUDGE), &ctx->right, &request, &reply, NULL);
-        api_reply_end(&reply);
         *woken_ns = clock_mono_ns();
     }
     return false;
@@ -72,7 +71,7 @@ static bool check_mirror(void *context, size_t index)
     struct api *api = api_in_account(run->api, plan_step_key(mirror->move));
     struct step_ctx ctx = {
         .api = api_for_step(api, DO_MOVE), .right = run->right, .step = mirror->move};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_info info;
     int64_t moved_ago_ns = clock_mono_ns() - run->space->arrived_ns;
     if (step_query_info(&ctx, mirror->move->stream, &reply, &info) == STEP_CHECK_YES &&
@@ -83,7 +82,6 @@ static bool check_mirror(void *context, size_t index)
         mirror->follows = info.mirror.lag == 0 || info.state.last_seq >= mirror->goal;
     }
     mirror->is_deleted = reply.code == JS_ERR_NO_STREAM;
-    api_reply_end(&reply);
     return !step_is_stopping(run);
 }
 
@@ -104,9 +102,8 @@ static void check_mirrors(struct sweep *sweep)
 static enum fs_status report_stalled(struct step_ctx *ctx, const struct sweep *sweep,
                                      struct api_reply *reply, struct err *err)
 {
-    struct strbuf text;
     size_t named = 0;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (; named < sweep->count && text.length < NAMES_BYTES; named++) {
         const struct plan_step *move = sweep->mirrors[named].move;
         STRBUF_PUT(&text, named > 0 ? ", " : "", move->account, "/", move->stream,
@@ -117,7 +114,6 @@ static enum fs_status report_stalled(struct step_ctx *ctx, const struct sweep *s
     }
     step_note(ctx, "%s %s: see `farshore status`", text.text,
               sweep->count == 1 ? "DOES NOT FOLLOW its origin" : "DO NOT FOLLOW their origins");
-    strbuf_destroy(&text);
     (void)step_done(reply, "%s", ctx->text);
     return step_keep_stalled(ctx, err);
 }
@@ -127,7 +123,7 @@ static enum fs_status await_mirrors(struct step_ctx *ctx, struct api_reply *repl
     struct sweep sweep = {.ctx = ctx,
                           .mirrors = calloc(ctx->options->step_count, sizeof(*sweep.mirrors))};
     if (sweep.mirrors == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     for (const struct plan_step *step = ctx->options->steps; step < ctx->step; step++) {
         if (plan_step_value(step, RELOCATE_APART_FROM) != NULL) {

@@ -40,9 +40,9 @@ static enum step_check check_cancelled(struct step_ctx *ctx)
 static enum fs_status execute_cancel(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct position at;
-    enum fs_status status = step_send_cancel(ctx, ctx->step->region, reply, err);
-    if (status != ST_OK || reply->is_unsent) {
-        return status;
+    TRY(step_send_cancel(ctx, ctx->step->region, reply, err));
+    if (reply->is_unsent) {
+        return ST_OK;
     }
     ctx->was_sent = true;
     struct wait wait = step_wait(ctx, WAIT_CANCELLED_LEADER);
@@ -53,10 +53,10 @@ static enum fs_status execute_cancel(struct step_ctx *ctx, struct api_reply *rep
     api_reply_end(reply);
     reply->outcome = OUTCOME_OK;
     if (is_placed_elsewhere(&at)) {
-        status = step_update(ctx, plan_renew_place, reply, err);
+        TRY(step_update(ctx, plan_renew_place, reply, err));
     }
-    return status != ST_OK || is_back
-               ? status
+    return is_back
+               ? ST_OK
                : err_set(err, ST_REFUSED,
                          "%.200s has no leader although its move was cancelled: run `farshore plan "
                          "failover`, which replaces it by its mirror",

@@ -92,7 +92,7 @@ bool step_query_servers(struct step_ctx *ctx, const char *server, int64_t wait_n
 
 static enum step_check check_server(struct step_ctx *ctx, const char *server)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_reported =
         step_query_servers(ctx, server, ANSWER_NS, &reply) && reply.outcome == OUTCOME_OK;
     enum step_check checked =
@@ -102,7 +102,6 @@ static enum step_check check_server(struct step_ctx *ctx, const char *server)
                   checked == STEP_CHECK_NO ? "still has the old subjects"
                                            : "has not reported the stream's subjects");
     }
-    api_reply_end(&reply);
     return checked;
 }
 
@@ -198,10 +197,8 @@ enum step_check step_query_replicas(struct step_ctx *ctx, struct json_span info)
 {
     struct replicas replicas = {0};
     const struct stream_info stream = stream_info_of(info);
-    enum step_check checked = check_leader(ctx, &stream, &replicas);
-    return checked == STEP_CHECK_YES
-               ? step_check_together(ctx, replicas.followers, check_follower, &replicas)
-               : checked;
+    TRY_CHECK(check_leader(ctx, &stream, &replicas));
+    return step_check_together(ctx, replicas.followers, check_follower, &replicas);
 }
 
 /* ---- after the fence ---- */
@@ -341,12 +338,11 @@ static enum step_check query_message(struct step_ctx *ctx, size_t side, void *co
     const struct plan_step *step = ctx->step;
     struct comparison *comparison = context;
     struct stored_message message = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
     enum fs_status status = stored_message_query(
         ctx->api, side == MIRROR ? step_expect_region(step) : step->region,
         side == MIRROR ? step->expect : step->stream, comparison->from, &reply, &message, &err);
-    api_reply_end(&reply);
     comparison->messages[side] = status == ST_OK ? message : (struct stored_message){0};
     if (status != ST_OK && status != ST_END) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
@@ -452,11 +448,10 @@ static enum step_check find_replicas(struct step_ctx *ctx, struct replicas *out)
     if (received_ns != 0) {
         note_end(state_of(ctx), &info, received_ns);
     }
-    checked = checked == STEP_CHECK_YES ? check_leader(ctx, &info, out) : checked;
-    if (checked == STEP_CHECK_YES) {
-        recent_ids_prefetch(ctx, &info);
-    }
-    return checked;
+    TRY_CHECK(checked);
+    TRY_CHECK(check_leader(ctx, &info, out));
+    recent_ids_prefetch(ctx, &info);
+    return STEP_CHECK_YES;
 }
 
 /* When a read may be sent that finds the origin STILL_NS later. The earlier reply's way here and the

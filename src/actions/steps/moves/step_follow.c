@@ -10,7 +10,6 @@
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/formats/js_errors.h"
 
 #define NAME_BYTES 256
 #define MOVE_NS                                                                                    \
@@ -93,7 +92,7 @@ static void extend_wait(struct step_ctx *ctx)
 
 static enum step_check check_followed(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_info info;
     enum step_check checked = step_query_info(ctx, ctx->step->stream, &reply, &info);
     if (checked == STEP_CHECK_YES) {
@@ -101,7 +100,6 @@ static enum step_check check_followed(struct step_ctx *ctx)
     } else if (checked == STEP_CHECK_NO && reply.code == JS_ERR_NO_STREAM) {
         checked = step_report(ctx, STEP_CHECK_YES, "the stream does not exist: nothing to move");
     }
-    api_reply_end(&reply);
     if (checked != STEP_CHECK_YES) {
         extend_wait(ctx);
     }

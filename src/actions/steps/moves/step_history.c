@@ -73,14 +73,13 @@ static struct history history_of(const struct stream_info *info)
 static enum fs_status query_history(struct step_ctx *ctx, enum side side, struct history *out,
                                     struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *stream = side == SUCCESSOR ? ctx->step->expect : ctx->step->stream;
     enum step_check checked = side == SUCCESSOR ? step_query_expected(ctx, &reply)
                                                 : step_query_stream(ctx, stream, &reply);
     const struct stream_info info = step_info_of(&reply);
     bool is_read = checked == STEP_CHECK_YES && info.has_config && info.has_state;
     *out = history_of(&info);
-    api_reply_end(&reply);
     return is_read ? ST_OK : err_set(err, ST_TIMEOUT, "%s: %.300s", stream, ctx->text);
 }
 
@@ -95,11 +94,11 @@ static enum fs_status count_by_consumer(struct step_ctx *ctx, enum side side, ui
                                  .first = first,
                                  .last = last};
     uint64_t all = 0, later = 0;
-    enum fs_status status = stream_reader_count(ctx->api, &range, &all, err);
+    TRY(stream_reader_count(ctx->api, &range, &all, err));
     range.first = last + 1;
-    status = status == ST_OK ? stream_reader_count(ctx->api, &range, &later, err) : status;
+    TRY(stream_reader_count(ctx->api, &range, &later, err));
     *out = all > later ? all - later : 0;
-    return status;
+    return ST_OK;
 }
 
 /* The same count from a stream state. Deleted messages outside the range lower the result. */
@@ -141,21 +140,19 @@ static enum fs_status compare_messages(struct step_ctx *ctx, const struct histor
     }
     all = all > dropped ? all - dropped : 0;
     found = count_by_state(&successor->state, first, last);
-    if (status == ST_OK && found < all) {
-        status = count_by_consumer(ctx, SUCCESSOR, first, last, &found, err);
+    TRY(status);
+    if (found < all) {
+        TRY(count_by_consumer(ctx, SUCCESSOR, first, last, &found, err));
     }
-    return status == ST_OK ? require_count(step, "messages", found, all, err) : status;
+    return require_count(step, "messages", found, all, err);
 }
 
 /* ST_REFUSED if the successor has fewer of the messages up to `last` than the origin. */
 static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *err)
 {
     struct history origin = {0}, successor = {0};
-    enum fs_status status = query_history(ctx, ORIGIN, &origin, err);
-    status = status == ST_OK ? query_history(ctx, SUCCESSOR, &successor, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(query_history(ctx, ORIGIN, &origin, err));
+    TRY(query_history(ctx, SUCCESSOR, &successor, err));
     /* An origin whose limits the fence lifted still has the messages that have expired since. */
     bool is_full = successor.is_full || is_aging(&successor, origin.oldest_ns);
     uint64_t first = origin.state.first_seq;
@@ -167,11 +164,10 @@ static enum fs_status compare(struct step_ctx *ctx, uint64_t last, struct err *e
         return ST_OK;
     }
     if (!is_full && (successor.keeps_newest || successor.has_limit)) {
-        status = require_count(ctx->step, "subjects", successor.subjects, origin.subjects, err);
+        TRY(require_count(ctx->step, "subjects", successor.subjects, origin.subjects, err));
     }
-    return status == ST_OK && !successor.keeps_newest
-               ? compare_messages(ctx, &origin, &successor, first, last, err)
-               : status;
+    return !successor.keeps_newest ? compare_messages(ctx, &origin, &successor, first, last, err)
+                                   : ST_OK;
 }
 
 enum fs_status step_find_boundary(struct step_ctx *ctx, bool is_successor, uint64_t *out,
@@ -194,7 +190,9 @@ enum fs_status step_check_history(struct step_ctx *ctx, struct err *err)
                                 ? step_find_boundary(ctx, false, &last, err)
                                 : ST_OK;
     struct wait wait = wait_begin(WAIT_HISTORY);
-    status = status == ST_OK && last > 0 ? compare(ctx, last, err) : status;
+    if (status == ST_OK && last > 0) {
+        status = compare(ctx, last, err);
+    }
     while (status == ST_REFUSED && wait_retry(&wait)) {
         status = compare(ctx, last, err);
     }

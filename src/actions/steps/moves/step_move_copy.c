@@ -27,11 +27,10 @@ static bool is_copy(const struct step_ctx *ctx, struct stream_config config)
  * it has subjects. */
 static enum step_check check_identity(struct step_ctx *ctx)
 {
-    struct api_reply info = {0};
+    API_REPLY(info);
     enum step_check found = step_query_stream(ctx, ctx->step->stream, &info);
     bool is_other = found == STEP_CHECK_YES && !is_copy(ctx, step_info_of(&info).config);
     bool is_known = found == STEP_CHECK_YES || info.code == JS_ERR_NO_STREAM;
-    api_reply_end(&info);
     ctx->query_wait_ns = 0; /* the meta leader gets the usual time */
     return is_known ? step_check_of(!is_other) : step_query_listed(ctx, ctx->step->stream);
 }
@@ -63,7 +62,7 @@ static enum step_check check_deleted(struct step_ctx *ctx)
 static bool is_settled(struct step_ctx *ctx, const char *mirror, const char *region,
                        uint64_t *copied, int64_t *woken_ns)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct position at = {0};
     bool is_read = step_query_stream(ctx, mirror, &reply) == STEP_CHECK_YES;
     const struct stream_info info = step_info_of(&reply);
@@ -76,7 +75,6 @@ static bool is_settled(struct step_ctx *ctx, const char *mirror, const char *reg
     if (is_it) {
         (void)step_wake_mirror(ctx, mirror, &info, woken_ns);
     }
-    api_reply_end(&reply);
     return is_it;
 }
 
@@ -129,13 +127,14 @@ static enum fs_status end_copy(struct step_ctx *ctx, struct api_reply *reply, st
         reply->is_confirmed = true;
         return step_keep_stalled(ctx, err);
     }
-    status = status == ST_OK ? refuse_other_stream(ctx, err) : status;
-    status = status == ST_OK ? step_send(ctx, reply, err) : status;
-    reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK;
+    TRY(status);
+    TRY(refuse_other_stream(ctx, err));
+    TRY(step_send(ctx, reply, err));
+    reply->is_confirmed = reply->outcome == OUTCOME_OK;
     if (reply->is_confirmed) {
         step_note(ctx, "%.255s is deleted", ctx->step->stream);
     }
-    return status;
+    return ST_OK;
 }
 
 const struct step_ops step_ops_end_copy = {
@@ -159,8 +158,8 @@ static enum fs_status supersede(struct step_ctx *ctx, struct api_reply *reply, s
      * region, so silence does not hold up the delete. The move's record names it for a later
      * plan. */
     ctx->query_wait_ns = QUERY_LEAST_NS;
-    enum fs_status status = refuse_other_stream(ctx, err);
-    return status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
+    TRY(refuse_other_stream(ctx, err));
+    return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
 const struct step_ops step_ops_supersede = {

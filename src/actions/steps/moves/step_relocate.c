@@ -31,7 +31,6 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/placement.h"
 #include "farshore/core/formats/server_space.h"
@@ -120,18 +119,14 @@ void relocate_read_position(const struct step_ctx *ctx, struct json_span info, s
 
 enum step_check relocate_query_position(struct step_ctx *ctx, struct position *out)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     *out = (struct position){0};
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
-    if (checked == STEP_CHECK_YES) {
-        relocate_read_position(ctx, json_span_buf(&reply.body), out);
+    TRY_CHECK(step_query_stream(ctx, ctx->step->stream, &reply));
+    relocate_read_position(ctx, json_span_buf(&reply.body), out);
+    if (out->leader[0] == '\0' || out->region[0] == '\0') {
+        return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%.100s has no leader", ctx->step->stream);
     }
-    if (checked == STEP_CHECK_YES && (out->leader[0] == '\0' || out->region[0] == '\0')) {
-        checked =
-            step_report(ctx, STEP_CHECK_NO_RESPONSE, "%.100s has no leader", ctx->step->stream);
-    }
-    api_reply_end(&reply);
-    return checked;
+    return STEP_CHECK_YES;
 }
 
 struct json_span relocate_declared_of(const struct step_ctx *ctx)
@@ -206,9 +201,9 @@ static enum fs_status query_servers(struct step_ctx *ctx, const char *region,
                                     const struct position *at, int64_t wait_ns, size_t enough,
                                     struct servers *out, struct err *err)
 {
-    struct api_reply reply = {0}, disks = {0};
-    struct strbuf filter;
-    strbuf_init(&filter, alloc_heap());
+    API_REPLY(reply);
+    API_REPLY(disks);
+    TEXT_BUF(filter);
     JSON_PUT(&filter, JSON_TEXT("cluster", region));
     if (at != NULL && !at->is_in_memory) {
         query_disks(ctx, &disks);
@@ -232,9 +227,6 @@ static enum fs_status query_servers(struct step_ctx *ctx, const char *region,
             out->tagged += placement_matches_tags(json_get(jsz.item, "server.tags"), tags) ? 1 : 0;
         }
     }
-    strbuf_destroy(&filter);
-    api_reply_end(&disks);
-    api_reply_end(&reply);
     return status;
 }
 
@@ -301,21 +293,20 @@ static enum step_check query_apart(struct step_ctx *ctx)
     if (!step_planned_text(ctx, RELOCATE_APART_FROM, origin, sizeof(origin))) {
         return STEP_CHECK_YES;
     }
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum step_check checked = step_query_stream(ctx, origin, &reply);
     const struct stream_info info = step_info_of(&reply);
     bool is_led_there = stream_info_is_in(&info, region) && info.cluster.has_leader;
-    if (checked == STEP_CHECK_YES &&
-        (is_led_there || stream_config_is_placed_in(&info.config, region))) {
-        checked =
-            step_report(ctx, STEP_CHECK_NO,
-                        "%.100s goes back to %.60s, because another client has updated its "
-                        "placement. Remove `placement` from that application or NACK object, then "
-                        "plan the move again",
-                        origin, region);
+    TRY_CHECK(checked);
+    if (is_led_there || stream_config_is_placed_in(&info.config, region)) {
+        return step_report(
+            ctx, STEP_CHECK_NO,
+            "%.100s goes back to %.60s, because another client has updated its "
+            "placement. Remove `placement` from that application or NACK object, then "
+            "plan the move again",
+            origin, region);
     }
-    api_reply_end(&reply);
-    return checked;
+    return STEP_CHECK_YES;
 }
 
 /* A busy server that has just given up the origin can still respond as if it had it. */
@@ -366,10 +357,7 @@ static enum fs_status check_server_space(struct step_ctx *ctx, const struct posi
     size_t fitting = 0, enough = sample == SPACE_OF_FIRST ? at->replicas : 0;
     for (int64_t wait_ns = enough > 0 ? GATHER_MOST_NS : GATHER_FIRST_NS; wait_ns <= GATHER_MOST_NS;
          wait_ns *= 4) {
-        enum fs_status status = query_servers(ctx, region, at, wait_ns, enough, &servers, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(query_servers(ctx, region, at, wait_ns, enough, &servers, err));
         for (fitting = 0; fitting < servers.count && servers.free_bytes[fitting] > 0 &&
                           servers.free_bytes[fitting] >= bytes;) {
             fitting++;
@@ -401,23 +389,21 @@ static enum fs_status claim_space(struct step_ctx *ctx, const struct position *a
     struct account_tier tier;
     int64_t server_free = -1;
     uint64_t mark = move_space_mark(ctx->space);
-    enum fs_status status = step_check_account_space(
-        ctx, wide_signed(at->replicas), wide_signed(at->bytes), at->is_in_memory, &tier, err);
-    if (status == ST_OK && !text_equal(at->region, ctx->step->expect) &&
+    TRY(step_check_account_space(ctx, wide_signed(at->replicas), wide_signed(at->bytes),
+                                 at->is_in_memory, &tier, err));
+    if (!text_equal(at->region, ctx->step->expect) &&
         (ctx->options == NULL || !ctx->options->has_no_system_account)) {
-        status = check_server_space(ctx, at, sample, need.server_bytes, &server_free, err);
+        TRY(check_server_space(ctx, at, sample, need.server_bytes, &server_free, err));
     }
-    if (status == ST_OK && !move_space_claim(ctx->space, mark, &need, server_free,
-                                             tier.free_bytes[at->is_in_memory ? 1 : 0], out)) {
+    if (!move_space_claim(ctx->space, mark, &need, server_free,
+                          tier.free_bytes[at->is_in_memory ? 1 : 0], out)) {
         return err_set(err, ST_REFUSED,
                        "%.100s does not fit into %.100s or into its account's limit beside the "
                        "streams that are still moving. Resume the run when they have arrived",
                        ctx->step->stream, ctx->step->expect);
     }
-    if (status == ST_OK) {
-        relocate_warn_of_limit(ctx, at, &tier);
-    }
-    return status;
+    relocate_warn_of_limit(ctx, at, &tier);
+    return ST_OK;
 }
 
 static enum fs_status refuse_stopped(const struct step_ctx *ctx, struct err *err)
@@ -454,10 +440,13 @@ static enum fs_status await_space(struct step_ctx *ctx, const struct position *a
         status = claim_space(ctx, at, SPACE_OF_ALL, out, err);
     }
     move_space_count_waiting(ctx->space, -1);
-    while (status == ST_OK && !step_await_link(ctx)) {
-        status = step_is_stopping(ctx) ? refuse_stopped(ctx, err) : ST_OK;
+    TRY(status);
+    while (!step_await_link(ctx)) {
+        if (step_is_stopping(ctx)) {
+            TRY(refuse_stopped(ctx, err));
+        }
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- waiting for the servers ---- */
@@ -545,14 +534,13 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
                                   const char *source, struct err *err)
 {
     const char *const regions[] = {source, ctx->step->expect};
-    struct api_reply reply = {.outcome = OUTCOME_REFUSED, .is_unsent = true};
+    AUTO(api_reply_end) struct api_reply reply = {.outcome = OUTCOME_REFUSED, .is_unsent = true};
     bool is_safe = watch->is_inbound && watch->is_led_from_source;
     enum fs_status status = ST_OK;
     for (size_t i = 0; i < 2 && is_safe && status == ST_OK && reply.is_unsent; i++) {
         status = step_send_cancel(ctx, regions[i], &reply, NULL);
     }
     bool is_sent = status == ST_OK && reply.outcome != OUTCOME_REFUSED;
-    api_reply_end(&reply);
     if (is_sent || lock_check(ctx->right.lock, NULL) == ST_OK) {
         return err_set(
             err, ST_REFUSED,
@@ -562,15 +550,13 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
             is_sent ? source : "");
     }
     /* No failover can start without the lock. */
-    struct strbuf command;
-    strbuf_init(&command, alloc_heap());
+    TEXT_BUF(command);
     move_put_cancel(plan_step_key(ctx->step), ctx->step->stream, &command);
     (void)err_set(err, ST_REFUSED,
                   "%.60s lost its leader while it moved, and the lock does not respond. To try to "
                   "keep it in %.40s%s, send as a system user: %.220s",
                   ctx->step->stream, source, is_safe ? "" : ", at the risk of its newest writes",
                   command.text);
-    strbuf_destroy(&command);
     return ST_REFUSED;
 }
 
@@ -578,7 +564,7 @@ static enum fs_status cancel_move(struct step_ctx *ctx, const struct watch *watc
  * second time (2.12.15). */
 static void force_step_down(struct step_ctx *ctx, struct watch *watch, const struct position *at)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     if (!watch->is_led_from_source || at->missing > 0 || !at->is_moving) {
         watch->waiting_ns = watch->led_ns;
     }
@@ -587,17 +573,15 @@ static void force_step_down(struct step_ctx *ctx, struct watch *watch, const str
     }
     watch->waiting_ns = watch->led_ns;
     (void)step_change(ctx, JS_SUBJECT(JS_STREAM_STEPDOWN, ctx->step->stream), NULL, &reply, NULL);
-    api_reply_end(&reply);
 }
 
 /* Send the config that the stream has now. The reply decides nothing, so the polls wait for it no
  * longer than for one of their own. */
 static void resend_config(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct position at = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     ctx->query_wait_ns = QUERY_LEAST_NS;
     if (step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_YES) {
         relocate_read_position(ctx, json_span_buf(&reply.body), &at);
@@ -611,8 +595,6 @@ static void resend_config(struct step_ctx *ctx)
                                             .wait_ns = QUERY_LEAST_NS};
         (void)api_change(ctx->api, &ctx->right, &request, &reply, NULL);
     }
-    strbuf_destroy(&body);
-    api_reply_end(&reply);
 }
 
 /*
@@ -680,10 +662,9 @@ static void release_old_replicas(struct step_ctx *ctx, struct watch *watch,
     if (!watch->is_held) {
         return;
     }
-    struct strbuf list;
     bool is_named = false;
     relocate_delete_anchors(ctx);
-    strbuf_init(&list, alloc_heap());
+    TEXT_BUF(list);
     if (api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list, &is_named,
                            NULL) == ST_OK) {
         int64_t begun_ns = clock_mono_ns(); /* the stream is polled again after REPORT_NS */
@@ -693,7 +674,6 @@ static void release_old_replicas(struct step_ctx *ctx, struct watch *watch,
             delete_if_stranded(ctx, watch, rows.item);
         }
     }
-    strbuf_destroy(&list);
     watch->led_ns = clock_mono_ns(); /* a slow list is not time without a leader */
 }
 
@@ -742,14 +722,9 @@ static enum fs_status renew_move(const char *config, size_t config_bytes, const 
     if (!json_has(json_span(body, body_bytes), "retention")) {
         return plan_renew_place(config, config_bytes, body, body_bytes, out, err);
     }
-    struct strbuf placed;
-    strbuf_init(&placed, out->alloc);
-    enum fs_status status = plan_renew_place(config, config_bytes, body, body_bytes, &placed, err);
-    if (status == ST_OK) {
-        status = plan_renew_retention(placed.text, placed.length, body, body_bytes, out, err);
-    }
-    strbuf_destroy(&placed);
-    return status;
+    TEXT_BUF_IN(placed, out->alloc);
+    TRY(plan_renew_place(config, config_bytes, body, body_bytes, &placed, err));
+    return plan_renew_retention(placed.text, placed.length, body, body_bytes, out, err);
 }
 
 /* Applications cannot create the stream while it has a placement that they do not declare, and the
@@ -761,7 +736,7 @@ static enum fs_status remove_stray_placement(struct step_ctx *ctx, struct watch 
     if (!is_due || !has_stray_placement(ctx, at) || !(at->has_desired || is_in_region(ctx, at))) {
         return ST_OK;
     }
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *planned = ctx->body;
     ctx->body = "{}";
     ctx->query_wait_ns = QUERY_LEAST_NS;
@@ -778,7 +753,6 @@ static enum fs_status remove_stray_placement(struct step_ctx *ctx, struct watch 
     } else if (status != ST_REFUSED || at->is_moving) {
         status = ST_OK; /* it is sent again */
     }
-    api_reply_end(&reply);
     return status;
 }
 
@@ -855,18 +829,14 @@ static enum fs_status await_move(struct step_ctx *ctx, struct watch *watch, stru
             force_step_down(ctx, watch, &at);
             wake_leader(ctx, watch, &at);
             release_old_replicas(ctx, watch, &at);
-            enum fs_status status =
-                is_at_rest(ctx, watch, &at) ? ST_END : remove_stray_placement(ctx, watch, &at, err);
-            if (status != ST_OK) {
-                return status;
+            if (is_at_rest(ctx, watch, &at)) {
+                return ST_END;
             }
+            TRY(remove_stray_placement(ctx, watch, &at, err));
         } else {
             routed.region = text_equal(routed.region, source) ? step->expect : source;
         }
-        enum fs_status status = check_silence(ctx, watch, checked, source, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(check_silence(ctx, watch, checked, source, err));
     }
 }
 
@@ -918,11 +888,13 @@ static enum fs_status send_move(struct step_ctx *ctx, const char *body, struct a
 {
     const struct stream_config wanted = stream_config_of_text(body);
     struct json_span raw = {0};
-    struct api_reply info = {0};
+    API_REPLY(info);
     const char *planned = ctx->body;
     bool sets_retention = wanted.retention != RETENTION_UNSTATED;
     enum fs_status status = sets_retention ? step_await_record(ctx, err) : ST_OK;
-    status = status == ST_OK ? step_query_config(ctx, &info, &raw, err) : status;
+    if (status == ST_OK) {
+        status = step_query_config(ctx, &info, &raw, err);
+    }
     const struct stream_config config = stream_config_of(raw);
     bool must_unplace = is_placed_alike(ctx, &config, &wanted);
     bool is_prepared = !must_unplace && (!sets_retention || config.retention == wanted.retention);
@@ -939,7 +911,6 @@ static enum fs_status send_move(struct step_ctx *ctx, const char *body, struct a
         status = step_send_renewed(ctx, renew_move, raw, reply, err);
     }
     ctx->body = planned;
-    api_reply_end(&info);
     return status;
 }
 
@@ -950,14 +921,14 @@ static enum fs_status send_move_by_tags(struct step_ctx *ctx, struct api_reply *
     const struct plan_step *step = ctx->step;
     const struct edit edit = {"placement", plan_step_value(step, RELOCATE_DECLARED)};
     struct plan_step routed = *step;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     routed.region = step->expect;
     ctx->step = &routed;
     enum fs_status status = edit_object(ctx->body, strlen(ctx->body), &edit, 1, &body, err);
-    status = status == ST_OK ? send_move(ctx, body.text, reply, err) : status;
+    if (status == ST_OK) {
+        status = send_move(ctx, body.text, reply, err);
+    }
     ctx->step = step;
-    strbuf_destroy(&body);
     return status;
 }
 
@@ -977,13 +948,15 @@ static enum fs_status start_move(struct step_ctx *ctx, const struct position *at
     while (at->removes_acked && ctx->run_begun_ns != 0 && clock_mono_ns() < lingers_ns) {
         wait_sleep(lingers_ns - clock_mono_ns());
     }
-    enum fs_status status = await_compaction(ctx, at, err);
-    status = status == ST_OK && *claim == NULL ? await_space(ctx, at, claim, err) : status;
-    if (status == ST_OK && relocate_is_fragile(ctx) && !is_mirror(ctx)) {
-        status = relocate_await_quiet(ctx, at, reply, err);
+    TRY(await_compaction(ctx, at, err));
+    if (*claim == NULL) {
+        TRY(await_space(ctx, at, claim, err));
     }
-    if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
-        return status;
+    if (relocate_is_fragile(ctx) && !is_mirror(ctx)) {
+        TRY(relocate_await_quiet(ctx, at, reply, err));
+    }
+    if (reply->outcome == OUTCOME_REFUSED) {
+        return ST_OK;
     }
     return moves_by_tags(ctx, at) ? send_move_by_tags(ctx, reply, err)
                                   : send_move(ctx, ctx->body, reply, err);
@@ -1034,12 +1007,8 @@ static enum fs_status require_position(struct step_ctx *ctx, struct position *ou
 {
     enum step_check checked = relocate_query_position(ctx, out);
     if (checked == STEP_CHECK_NO_RESPONSE && relocate_halt_detached(ctx)) {
-        struct api_reply reply = {0};
-        enum fs_status status = relocate_finish_halt(ctx, &reply, err);
-        api_reply_end(&reply);
-        if (status != ST_OK) {
-            return status;
-        }
+        API_REPLY(reply);
+        TRY(relocate_finish_halt(ctx, &reply, err));
         checked = relocate_query_position(ctx, out);
     }
     return is_cancelled(ctx, out) ? ST_OK : step_require(ctx, checked, err);
@@ -1090,17 +1059,20 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
                                struct move_claim **claim, struct api_reply *reply, struct err *err)
 {
     bool is_needed = !at->is_moving && !is_in_region(ctx, at);
-    enum fs_status status = is_needed ? check_setbacks(ctx, at, setbacks, err) : ST_OK;
-    status = status == ST_OK && is_needed ? start_move(ctx, at, claim, reply, err) : status;
-    if (status == ST_OK &&
-        (reply->code == JS_ERR_MOVE_AND_SCALE || reply->code == JS_ERR_MOVE_IN_PROGRESS)) {
+    if (is_needed) {
+        TRY(check_setbacks(ctx, at, setbacks, err));
+    }
+    if (is_needed) {
+        TRY(start_move(ctx, at, claim, reply, err));
+    }
+    if (reply->code == JS_ERR_MOVE_AND_SCALE || reply->code == JS_ERR_MOVE_IN_PROGRESS) {
         setbacks->crossed_ns = setbacks->crossed_ns != 0 ? setbacks->crossed_ns : clock_mono_ns();
         wait_sleep(reply->code == JS_ERR_MOVE_IN_PROGRESS ? WAIT_MOVE_SPACE.pause_ns
                                                           : WAIT_MOVE.pause_ns);
         return ST_END;
     }
-    if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
-        return status;
+    if (reply->outcome == OUTCOME_REFUSED) {
+        return ST_OK;
     }
     struct watch watch = {.is_led_from_source = !text_equal(at->region, ctx->step->expect),
                           .is_inbound = is_needed || at->is_placed,
@@ -1111,11 +1083,13 @@ static enum fs_status try_move(struct step_ctx *ctx, const struct position *at,
     ctx->was_sent = true;
     setbacks->starts += is_needed ? 1 : 0;
     setbacks->crossed_ns = 0;
-    status = await_move(ctx, &watch, err);
+    enum fs_status status = await_move(ctx, &watch, err);
     if (watch.halt != HALT_NONE) {
         setbacks->halts[watch.halt]++;
         status = relocate_finish_halt(ctx, reply, err);
-        status = status == ST_OK ? ST_END : status;
+        if (status == ST_OK) {
+            status = ST_END;
+        }
     }
     /* After a failure or a crash the servers may continue the move, and an old replica may still
      * have the only complete copy. So any anchors then stay until they expire. */
@@ -1142,9 +1116,7 @@ static enum fs_status pursue_move(struct step_ctx *ctx, struct position at, stru
             return status;
         }
         status = require_position(ctx, &at, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(status);
     }
 }
 
@@ -1152,18 +1124,15 @@ static enum fs_status execute_move(struct step_ctx *ctx, struct api_reply *reply
 {
     struct position at = {0};
     struct move_claim *claim = NULL;
-    enum fs_status status = step_require(ctx, check_apart(ctx), err);
-    status = status == ST_OK ? require_position(ctx, &at, err) : status;
+    TRY(step_require(ctx, check_apart(ctx), err));
+    TRY(require_position(ctx, &at, err));
     struct move_ends ends = {at, at};
-    status = status == ST_OK ? pursue_move(ctx, at, &ends, &claim, reply, err) : status;
+    enum fs_status status = pursue_move(ctx, at, &ends, &claim, reply, err);
     move_space_release(ctx->space, claim);
     if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
         return status;
     }
-    status = check_kept(ctx, &at, &ends, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(check_kept(ctx, &at, &ends, err));
     note_place(ctx, &ends.arrived);
     enum step_check apart = check_apart(ctx);
     /* Older servers may have had their anchors deleted since, so they are queried again. */
@@ -1209,8 +1178,8 @@ static enum step_check evaluate_home(struct step_ctx *ctx, const struct api_repl
 
 static enum step_check check_home(struct step_ctx *ctx)
 {
-    enum step_check checked = step_check_stream(ctx);
-    return checked == STEP_CHECK_YES ? evaluate_home(ctx, &ctx->info) : checked;
+    TRY_CHECK(step_check_stream(ctx));
+    return evaluate_home(ctx, &ctx->info);
 }
 
 /* The stream's leader answers an update with its STREAM.INFO. */

@@ -24,7 +24,6 @@
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -90,10 +89,10 @@ static enum fs_status compare_now(struct step_ctx *ctx, struct stream_state *fou
     }
     uint64_t first = successor.first_seq > 0 ? successor.first_seq : 1;
     uint64_t copied = successor.last_seq, by_server = 0;
-    enum fs_status status = require_copy(ctx, step_is_copied(ctx, first), err);
-    status = status == ST_OK ? step_find_boundary(ctx, false, &copied, err) : status;
-    if (status != ST_OK || copied >= found->last_seq) {
-        return status;
+    TRY(require_copy(ctx, step_is_copied(ctx, first), err));
+    TRY(step_find_boundary(ctx, false, &copied, err));
+    if (copied >= found->last_seq) {
+        return ST_OK;
     }
     /* The successor may lack only messages that the server has generated. */
     return require_copy(ctx, step_is_untouched(ctx, copied, found->last_seq, &by_server), err);
@@ -111,10 +110,7 @@ static enum fs_status read_found(struct step_ctx *ctx, const struct stream_info 
         if (step_is_across_domains(ctx)) {
             return compare_now(ctx, found, err);
         }
-        enum fs_status status = step_complete_drain(ctx, origin, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(step_complete_drain(ctx, origin, err));
         json = json_span_text(step_value(ctx, STEP_DRAINED));
     }
     if (json.text == NULL) {
@@ -200,13 +196,15 @@ static enum fs_status check_backlogs(struct step_ctx *ctx, const struct stream_i
     for (size_t i = 0; is_older && i < ctx->options->step_count; i++) {
         is_older = ctx->options->steps[i].kind != DO_UNRESERVE;
     }
-    enum fs_status status = is_older ? step_find_dropped(ctx, successor->raw, &floor, err) : ST_OK;
-    return status == ST_OK && floor != UINT64_MAX
+    if (is_older) {
+        TRY(step_find_dropped(ctx, successor->raw, &floor, err));
+    }
+    return floor != UINT64_MAX
                ? err_set(err, ST_REFUSED,
                          "%.100s has dropped messages that its consumers have not read, and %.100s "
                          "still has them. Give up this run: `farshore plan reclaim` copies them",
                          step->expect, step->stream)
-               : status;
+               : ST_OK;
 }
 
 /* From clients or from its sources. Unlike for is_open, a single placeholder is too many. */
@@ -219,25 +217,22 @@ static bool accepts_writes(const struct stream_config *config)
 static enum fs_status check_writable(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct api_reply reply = {0};
-    enum fs_status status = ST_OK;
+    API_REPLY(reply);
     enum step_check checked = step_query_expected(ctx, &reply);
     const struct stream_info info = step_info_of(&reply);
     if (checked != STEP_CHECK_YES || !info.has_config) {
-        status = err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
+        return err_set(err, ST_TIMEOUT, "%s: %.300s", step->expect, ctx->text);
     } else if (!accepts_writes(&info.config)) {
-        status = err_set(err, ST_REFUSED, "%s does not accept writes", step->expect);
+        return err_set(err, ST_REFUSED, "%s does not accept writes", step->expect);
     } else if (step_is_across_domains(ctx) && info.config.is_queue && info.consumer_count == 0) {
-        status =
-            err_set(err, ST_REFUSED,
-                    "the work queue %.100s in %.60s has no consumer, so a mirror would consume "
-                    "its messages: create the consumer, then resume the run",
-                    step->expect, step->expect_region);
+        return err_set(err, ST_REFUSED,
+                       "the work queue %.100s in %.60s has no consumer, so a mirror would consume "
+                       "its messages: create the consumer, then resume the run",
+                       step->expect, step->expect_region);
     } else {
-        status = check_backlogs(ctx, &info, err);
+        TRY(check_backlogs(ctx, &info, err));
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 /* ---- its consumers ---- */
@@ -245,12 +240,10 @@ static enum fs_status check_writable(struct step_ctx *ctx, struct err *err)
 /* Does the consumer itself report a config that ends with its client? */
 static bool is_ephemeral(struct step_ctx *ctx, const char *name)
 {
-    struct api_reply reply = {0};
-    bool is_it = step_query_consumer(ctx, ctx->step->stream, name, &reply) == STEP_CHECK_YES &&
-                 json_has(json_span_buf(&reply.body), "config") &&
-                 !consumer_outlives_client(json_get(json_span_buf(&reply.body), "config"));
-    api_reply_end(&reply);
-    return is_it;
+    API_REPLY(reply);
+    return step_query_consumer(ctx, ctx->step->stream, name, &reply) == STEP_CHECK_YES &&
+           json_has(json_span_buf(&reply.body), "config") &&
+           !consumer_outlives_client(json_get(json_span_buf(&reply.body), "config"));
 }
 
 /*
@@ -265,7 +258,7 @@ static enum fs_status check_follower(struct step_ctx *ctx, struct consumer_list 
                                      const char *name, bool is_missing, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span info = {0};
     consumer_list_read(successors, ctx->api, step_expect_region(step), step->expect);
     enum step_check checked =
@@ -273,7 +266,6 @@ static enum fs_status check_follower(struct step_ctx *ctx, struct consumer_list 
             ? STEP_CHECK_YES
             : step_query_in(ctx, step_expect_region(step),
                             JS_SUBJECT(JS_CONSUMER_INFO, step->expect, name), &reply);
-    api_reply_end(&reply);
     if (checked == STEP_CHECK_YES || (is_missing && is_ephemeral(ctx, name))) {
         return ST_OK;
     }
@@ -369,10 +361,9 @@ static enum fs_status keep_bound(struct step_ctx *ctx, struct json_span list, st
 static enum fs_status check_list(struct step_ctx *ctx, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct strbuf list, starts;
     struct consumer_list successors = CONSUMER_LIST_UNREAD;
-    strbuf_init(&list, alloc_heap());
-    strbuf_init(&starts, alloc_heap());
+    TEXT_BUF(list);
+    TEXT_BUF(starts);
     struct json_out out = json_out_object(&starts);
     bool is_named = false; /* allow consumers that are listed only by name */
     enum fs_status status =
@@ -383,16 +374,15 @@ static enum fs_status check_list(struct step_ctx *ctx, struct err *err)
     }
     consumer_list_end(&successors);
     json_close(&out, '}');
-    if (status == ST_OK && step_has_planned(ctx, PLAN_READERS_OF)) {
-        status = starts.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                   : step_keep(ctx, STEP_STARTS, starts.text, err);
+    TRY(status);
+    if (step_has_planned(ctx, PLAN_READERS_OF)) {
+        TRY(strbuf_check(&starts, err));
+        TRY(step_keep(ctx, STEP_STARTS, starts.text, err));
     }
-    if (status == ST_OK && step_has_planned(ctx, PLAN_INTERIM)) {
-        status = keep_bound(ctx, json_span_buf(&list), err);
+    if (step_has_planned(ctx, PLAN_INTERIM)) {
+        TRY(keep_bound(ctx, json_span_buf(&list), err));
     }
-    strbuf_destroy(&starts);
-    strbuf_destroy(&list);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status check_consumers(struct step_ctx *ctx, struct err *err)
@@ -416,8 +406,8 @@ static enum fs_status check_snapshot(const struct step_ctx *ctx, struct err *err
     if (step_value(ctx, "snapshot") == NULL || step_has_planned(ctx, PLAN_INTERIM)) {
         return ST_OK;
     }
-    enum fs_status status = snapshot_find(ctx, &note, err);
-    return status == ST_OK ? snapshot_verify(&note, err) : status;
+    TRY(snapshot_find(ctx, &note, err));
+    return snapshot_verify(&note, err);
 }
 
 /* Everything that precedes the quorum proof. info: the origin's. */
@@ -425,21 +415,21 @@ static enum fs_status check_removable(struct step_ctx *ctx, const struct stream_
                                       struct stream_state *found, uint64_t *successor_seq,
                                       struct err *err)
 {
-    enum fs_status status = check_snapshot(ctx, err);
-    status = status == ST_OK ? check_writable(ctx, err) : status;
-    status = status == ST_OK ? step_check_history(ctx, err) : status;
-    status = status == ST_OK ? check_consumers(ctx, err) : status;
-    status = status == ST_OK ? read_found(ctx, info, found, successor_seq, err) : status;
+    TRY(check_snapshot(ctx, err));
+    TRY(check_writable(ctx, err));
+    TRY(step_check_history(ctx, err));
+    TRY(check_consumers(ctx, err));
+    TRY(read_found(ctx, info, found, successor_seq, err));
     /* Reading what the server has added may take long, so most of that precedes the proof. */
-    if (status == ST_OK && info->state.last_seq != found->last_seq) {
-        status = check_content(ctx, found, err);
+    if (info->state.last_seq != found->last_seq) {
+        TRY(check_content(ctx, found, err));
     }
-    return status == ST_OK ? step_keep_config(ctx, info->config.raw, err) : status;
+    return step_keep_config(ctx, info->config.raw, err);
 }
 
 static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct api_reply origin = {0};
+    API_REPLY(origin);
     struct stream_state found = {0};
     uint64_t successor_seq = 0;
     enum step_check fenced = step_take_stream(ctx, &origin);
@@ -447,30 +437,31 @@ static enum fs_status execute_remove(struct step_ctx *ctx, struct api_reply *rep
     bool trusts_reply = step_has_planned(ctx, PLAN_INTERIM) &&
                         stream_config_api_level(&info.config) >= IN_ORDER_LEVEL;
     /* A replica without the fence could still accept a write after the comparison. */
-    fenced = fenced == STEP_CHECK_YES ? step_query_replicas(ctx, info.raw) : fenced;
-    enum fs_status status =
-        fenced == STEP_CHECK_YES
-            ? check_removable(ctx, &info, &found, &successor_seq, err)
-            : err_set(err, step_check_status(fenced), "%s: %.300s", ctx->step->stream, ctx->text);
-    api_reply_end(&origin);
+    if (fenced == STEP_CHECK_YES) {
+        fenced = step_query_replicas(ctx, info.raw);
+    }
+    if (fenced != STEP_CHECK_YES) {
+        return err_set(err, step_check_status(fenced), "%s: %.300s", ctx->step->stream, ctx->text);
+    }
+    TRY(check_removable(ctx, &info, &found, &successor_seq, err));
     /* Without a quorum the delete could wait in the meta log, and apply when these checks no longer
      * hold. The readers' positions, which go with the stream, are in the journal by now. */
-    status = status == ST_OK ? step_prove(ctx, reply, err) : status;
+    TRY(step_prove(ctx, reply, err));
     reply->is_confirmed = false; /* the proof is not this step's goal */
-    if (status != ST_OK || reply->outcome != OUTCOME_OK) {
-        return status;
+    if (reply->outcome != OUTCOME_OK) {
+        return ST_OK;
     }
     /* Both ends are read again, as close to the delete as possible. A run that dies before the
      * delete repeats every check. One that dies after it leaves the successor with all messages,
      * but without a mirror until the resume. */
-    status = check_content(ctx, &found, err);
-    status = status == ST_OK ? check_end(ctx, successor_seq, err) : status;
-    status = status == ST_OK ? step_send(ctx, reply, err) : status;
-    reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK && trusts_reply;
+    TRY(check_content(ctx, &found, err));
+    TRY(check_end(ctx, successor_seq, err));
+    TRY(step_send(ctx, reply, err));
+    reply->is_confirmed = reply->outcome == OUTCOME_OK && trusts_reply;
     if (reply->is_confirmed) {
         note_deleted(ctx);
     }
-    return status;
+    return ST_OK;
 }
 
 const struct step_ops step_ops_remove = {

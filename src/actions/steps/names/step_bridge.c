@@ -48,7 +48,7 @@ enum fs_status bridge_run_tasks(struct step_ctx *ctx, struct stream_bridge *brid
     struct json_list rows = json_list(step_planned(ctx, PLAN_BRIDGED), "");
     *out = (struct bridge_tasks){.rows = calloc(BRIDGE_CONSUMERS_MOST, sizeof(*out->rows))};
     if (out->rows == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     while (out->count < BRIDGE_CONSUMERS_MOST && json_list_object(&rows)) {
         struct bridge_task *task = &out->rows[out->count++];
@@ -86,7 +86,6 @@ static enum fs_status create_interim(struct bridge_task *task)
     const char *interim = task->ctx.step->expect;
     struct json_span config = json_get(task->row, "config");
     char start[NUMBER_TEXT_BYTES], inactive[NUMBER_TEXT_BYTES];
-    struct strbuf body;
     number_print_u64(start,
                      step_final_floor(&task->ctx, task->name, json_u64(task->row, "ack_seq")) + 1);
     /* Without a threshold, a consumer that is not durable would expire after 5 s. */
@@ -100,19 +99,17 @@ static enum fs_status create_interim(struct bridge_task *task)
         {"num_replicas", "0"},
         {"description", "\"" BRIDGE_MARK "\""},
         {CLOSED_EXEMPTION, step_has_planned(&task->ctx, CLOSED_BY_STEP) ? "true" : NULL}};
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     json_text(&out, "stream_name", interim);
     json_text(&out, "action", "create");
-    enum fs_status status = edit_object(config.text, config.length, edits, ARRAY_COUNT(edits),
-                                        json_out_key(&out, "config"), &task->err);
+    TRY(edit_object(config.text, config.length, edits, ARRAY_COUNT(edits),
+                    json_out_key(&out, "config"), &task->err));
     json_close(&out, '}');
-    status = status == ST_OK ? bridge_send(task, consumer_create_prefix(config), interim, body.text)
-                             : status;
-    strbuf_destroy(&body);
-    return status == ST_OK && task->reply.outcome == OUTCOME_REFUSED
+    TRY(bridge_send(task, consumer_create_prefix(config), interim, body.text));
+    return task->reply.outcome == OUTCOME_REFUSED
                ? err_set(&task->err, ST_REFUSED, "%s", task->reply.text)
-               : status;
+               : ST_OK;
 }
 
 /* What an earlier process has left. ST_NOT_FOUND: the interim consumer must be created.
@@ -218,7 +215,9 @@ static enum fs_status execute_bridge(struct step_ctx *ctx, struct api_reply *rep
         return step_done(reply, "WARN: the consumers wait for the copy: %.400s", why.text);
     }
     enum fs_status status = bridge_run_tasks(ctx, bridge, bridge_consumer, &tasks, err);
-    status = status == ST_OK ? record_bridged(ctx, &tasks, reply, err) : status;
+    if (status == ST_OK) {
+        status = record_bridged(ctx, &tasks, reply, err);
+    }
     free(tasks.rows);
     return status;
 }

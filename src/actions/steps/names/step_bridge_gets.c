@@ -7,7 +7,7 @@
  */
 #include "step_bridge.h"
 
-static enum fs_status execute_bridge(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_bridge(struct step_ctx *ctx, struct api_reply *reply, struct err *)
 {
     const struct plan_step *step = ctx->step;
     const struct stream_bridge_options options = {.kind = BRIDGE_OF_GETS,
@@ -19,10 +19,11 @@ static enum fs_status execute_bridge(struct step_ctx *ctx, struct api_reply *rep
                                                   .right = ctx->right};
     struct stream_bridge *bridge = NULL;
     struct err why = {0};
-    (void)err;
     /* A mirror answers for its origin without allow_direct, which it needs under its own name. */
     enum fs_status status = step_allow_direct(ctx, true, &why);
-    status = status == ST_OK ? stream_bridge_open(ctx->bridges, &options, &bridge, &why) : status;
+    if (status == ST_OK) {
+        status = stream_bridge_open(ctx->bridges, &options, &bridge, &why);
+    }
     return status == ST_OK
                ? step_done(reply, "%.200s answers them for as long as this process runs",
                            step->expect)
@@ -31,9 +32,8 @@ static enum fs_status execute_bridge(struct step_ctx *ctx, struct api_reply *rep
 
 const struct step_ops step_ops_bridge_gets = {.execute = execute_bridge};
 
-static enum fs_status execute_end(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+static enum fs_status execute_end(struct step_ctx *ctx, struct api_reply *reply, struct err *)
 {
-    (void)err;
     stream_bridge_close(
         stream_bridge_find(ctx->bridges, BRIDGE_OF_GETS, ctx->api, ctx->step->stream));
     return step_done(reply, "%.200s answers its direct gets itself", ctx->step->stream);

@@ -89,7 +89,7 @@ static bool read_first_held(struct step_ctx *ctx, const char *queue, uint64_t *o
 static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
 {
     char name[STREAM_NAME_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     uint64_t done = 0;
     if (step_planned_text(ctx, MOVE_COPY_STARTS_WITH, name, sizeof(name))) {
         return read_first_held(ctx, name, out);
@@ -103,7 +103,6 @@ static bool read_first_seq(struct step_ctx *ctx, uint64_t *out)
         done >= *out) {
         *out = done + 1;
     }
-    api_reply_end(&reply);
     return checked != STEP_CHECK_NO_RESPONSE;
 }
 
@@ -121,7 +120,7 @@ static enum fs_status put_body(const struct step_ctx *ctx, struct strbuf *out, s
     text = text != NULL ? text : step_value(ctx, PLAN_TAIL_RECORD);
     if (!tail_record_parse(json_span_text(text), &record)) {
         strbuf_put(out, step->body);
-        return out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+        return strbuf_check(out, err);
     }
     const char *reconciled = step_value_of(ctx, step->expect, STEP_RECONCILED);
     /* The origin's region may have died between the drain and the delete. */
@@ -137,8 +136,7 @@ static enum fs_status put_body(const struct step_ctx *ctx, struct strbuf *out, s
 static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq, bool is_single,
                                  struct strbuf *out, struct err *err)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     const struct stream_config planned = stream_config_of_text(ctx->step->body);
     const char *mirror =
         JSON_BODY(JSON_TEXT("name", ctx->step->expect),
@@ -165,23 +163,21 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
         number_print_i64(max_bytes, state_of(ctx)->max_bytes);
         edits[count++] = (struct edit){"max_bytes", max_bytes};
     }
-    enum fs_status status = put_body(ctx, &body, err);
-    if (status == ST_OK && step_has_planned(ctx, REDUCED_BYTES)) {
-        struct strbuf full = body;
+    TRY(put_body(ctx, &body, err));
+    if (step_has_planned(ctx, REDUCED_BYTES)) {
+        AUTO(strbuf_destroy) struct strbuf full = body;
         strbuf_init(&body, alloc_heap());
-        status = reduced_put(json_span_buf(&full), state_of(ctx)->max_bytes, &body, err);
-        strbuf_destroy(&full);
+        TRY(reduced_put(json_span_buf(&full), state_of(ctx)->max_bytes, &body, err));
     }
-    if (status == ST_OK && state_of(ctx)->has_window && first_seq <= 1) {
-        struct strbuf plain = body;
+    enum fs_status status = ST_OK;
+    if (state_of(ctx)->has_window && first_seq <= 1) {
+        AUTO(strbuf_destroy) struct strbuf plain = body;
         strbuf_init(&body, alloc_heap());
         status = queue_put_window(json_span_buf(&plain), &body, err);
-        strbuf_destroy(&plain);
         edits[0] = edits[--count];
     }
-    status = status == ST_OK ? edit_object(body.text, body.length, edits, count, out, err) : status;
-    strbuf_destroy(&body);
-    return status;
+    TRY(status);
+    return edit_object(body.text, body.length, edits, count, out, err);
 }
 
 /* ---- checking ---- */
@@ -253,7 +249,9 @@ static enum step_check compare(struct step_ctx *ctx, const struct stream_config 
         !step_has_planned(ctx, REHEARSAL_UNCOUNTED)) {
         enum fs_status status = stream_reader_count(ctx->api, &range, &all, &err);
         range.first = clone->last_seq + 1;
-        status = status == ST_OK ? stream_reader_count(ctx->api, &range, &later, &err) : status;
+        if (status == ST_OK) {
+            status = stream_reader_count(ctx->api, &range, &later, &err);
+        }
         if (status != ST_OK) {
             return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
         }
@@ -285,8 +283,8 @@ static enum step_check check_catch_up(struct step_ctx *ctx, const struct stream_
     if (clone->last_seq + 1 < start && clock_mono_ns() - state_of(ctx)->begun_ns < SKIP_NS) {
         return STEP_CHECK_NO;
     }
-    enum step_check checked = step_has_copied(ctx, ctx->step->expect, clone->last_seq, goal);
-    return checked == STEP_CHECK_YES ? compare(ctx, &info->config, &origin, clone) : checked;
+    TRY_CHECK(step_has_copied(ctx, ctx->step->expect, clone->last_seq, goal));
+    return compare(ctx, &info->config, &origin, clone);
 }
 
 /*
@@ -352,10 +350,7 @@ static bool needs_link(const struct step_ctx *ctx, const struct stream_info *inf
 /* For a clone that later steps depend on. */
 static enum step_check check_complete(struct step_ctx *ctx, const struct stream_info *info)
 {
-    enum step_check checked = check_catch_up(ctx, info);
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
+    TRY_CHECK(check_catch_up(ctx, info));
     if (!is_replicated(ctx, info)) {
         return step_report(ctx, STEP_CHECK_NO, REPLICAS_BEHIND);
     }
@@ -384,10 +379,7 @@ static enum step_check check_cloned(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     bool is_awaited = step_has_planned(ctx, PLAN_CATCH_UP);
-    enum step_check checked = query_sides(ctx, is_awaited);
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
+    TRY_CHECK(query_sides(ctx, is_awaited));
     const struct stream_info info = step_info_of(&ctx->info);
     if (info.config.is_fenced) { /* its delete has not reached every replica */
         return step_report(ctx, STEP_CHECK_NO_RESPONSE,
@@ -429,14 +421,13 @@ static enum fs_status restore_link(struct step_ctx *ctx, struct err *err)
 
 static void await_joining(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_info info;
     struct wait wait = wait_begin_stoppable(WAIT_CLONE_JOINED, ctx->is_stopping);
     while ((step_query_info(ctx, ctx->step->stream, &reply, &info) != STEP_CHECK_YES ||
             info.cluster.is_moving || info.config.num_replicas < planned_replicas(ctx)) &&
            wait_retry(&wait)) {
     }
-    api_reply_end(&reply);
 }
 
 /*
@@ -452,27 +443,30 @@ static enum fs_status scale_up(struct step_ctx *ctx, const char *config, bool is
         return step_change(ctx, subject, config, reply, err);
     }
     enum fs_status status = step_allow_direct(ctx, false, err);
-    status = status == ST_OK ? step_change(ctx, subject, config, reply, err) : status;
+    if (status == ST_OK) {
+        status = step_change(ctx, subject, config, reply, err);
+    }
     if (status == ST_OK && reply->outcome != OUTCOME_REFUSED) {
         await_joining(ctx);
     }
     enum fs_status restored = step_allow_direct(ctx, true, status == ST_OK ? err : NULL);
-    return status == ST_OK ? restored : status;
+    TRY(status);
+    return restored;
 }
 
 static enum fs_status add_replicas(struct step_ctx *ctx, uint64_t first_seq,
                                    struct api_reply *reply, struct err *err)
 {
-    struct strbuf body;
     bool is_behind = false;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     step_await_mirror_start(ctx, BEGIN_NS);
     bool is_quick = state_of(ctx)->has_origin && state_of(ctx)->start != MIRROR_COPIES_SINGLE;
-    enum fs_status status = is_quick ? ST_OK : step_await_direct_copy(ctx, &is_behind, err);
-    status = status == ST_OK ? put_config(ctx, first_seq, false, &body, err) : status;
-    status = status == ST_OK ? scale_up(ctx, body.text, is_behind, reply, err) : status;
-    strbuf_destroy(&body);
-    return status == ST_OK && reply->outcome != OUTCOME_REFUSED ? restore_link(ctx, err) : status;
+    if (!is_quick) {
+        TRY(step_await_direct_copy(ctx, &is_behind, err));
+    }
+    TRY(put_config(ctx, first_seq, false, &body, err));
+    TRY(scale_up(ctx, body.text, is_behind, reply, err));
+    return reply->outcome != OUTCOME_REFUSED ? restore_link(ctx, err) : ST_OK;
 }
 
 /* Safe to delete: the stream is only a copy, or the remains of an interrupted restore. */
@@ -504,9 +498,8 @@ static void wake_early(const struct step_ctx *ctx)
                                .step = wake,
                                .values = ctx->values,
                                .is_stopping = ctx->is_stopping};
-        struct api_reply reply = {0};
+        API_REPLY(reply);
         (void)step_ops_of(wake->kind)->execute(&own, &reply, NULL);
-        api_reply_end(&reply);
     }
 }
 
@@ -514,14 +507,14 @@ static enum fs_status send_create(struct step_ctx *ctx, uint64_t first_seq, bool
                                   struct api_reply *reply, struct err *err)
 {
     const char *planned = ctx->body;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     enum fs_status status = put_config(ctx, first_seq, is_single, &body, err);
     ctx->body = body.text;
-    status = status == ST_OK ? step_create_mirror(ctx, reply, err) : status;
+    if (status == ST_OK) {
+        status = step_create_mirror(ctx, reply, err);
+    }
     state_of(ctx)->is_created = status == ST_OK && reply->outcome == OUTCOME_OK;
     ctx->body = planned;
-    strbuf_destroy(&body);
     if (state_of(ctx)->is_created) {
         wake_early(ctx);
     }
@@ -543,25 +536,22 @@ static enum fs_status create_whole(struct step_ctx *ctx, uint64_t first_seq,
 static enum fs_status grow(struct step_ctx *ctx, uint64_t first_seq, struct api_reply *reply,
                            struct err *err)
 {
-    enum fs_status status = add_replicas(ctx, first_seq, reply, err);
-    if (status != ST_OK || reply->outcome != OUTCOME_REFUSED || reply->is_unsent ||
+    TRY(add_replicas(ctx, first_seq, reply, err));
+    if (reply->outcome != OUTCOME_REFUSED || reply->is_unsent ||
         reply->code == JS_ERR_NO_META_LEADER) {
-        return status;
+        return ST_OK;
     }
     /* The source still has the messages, which api_prove_drop() checks. A run that dies after the
      * delete finds the name free, and starts the copy again. */
-    status = delete_copy(ctx, reply, err);
-    return status == ST_OK ? create_whole(ctx, first_seq, reply, err) : status;
+    TRY(delete_copy(ctx, reply, err));
+    return create_whole(ctx, first_seq, reply, err);
 }
 
 static bool fails_alone(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
-    bool fails = stream_is_kv(ctx->step->expect) &&
-                 step_query_expected(ctx, &reply) == STEP_CHECK_YES &&
-                 mirror_direct_fails_alone(step_info_of(&reply).config.raw);
-    api_reply_end(&reply);
-    return fails;
+    API_REPLY(reply);
+    return stream_is_kv(ctx->step->expect) && step_query_expected(ctx, &reply) == STEP_CHECK_YES &&
+           mirror_direct_fails_alone(step_info_of(&reply).config.raw);
 }
 
 static bool starts_single(struct step_ctx *ctx, enum mirror_start start, uint64_t first_seq)
@@ -597,15 +587,15 @@ static enum fs_status create(struct step_ctx *ctx, struct api_reply *reply, stru
 {
     uint64_t first_seq = 0;
     bool is_single = false;
-    enum fs_status status = step_lift_reservation(ctx, NULL, err);
-    status = status == ST_OK ? prepare(ctx, &first_seq, &is_single, err) : status;
-    if (status == ST_OK && is_single) {
-        status = send_create(ctx, first_seq, true, reply, err);
-        if (status != ST_OK || reply->outcome != OUTCOME_REFUSED) {
-            return status == ST_OK ? grow(ctx, first_seq, reply, err) : status;
+    TRY(step_lift_reservation(ctx, NULL, err));
+    TRY(prepare(ctx, &first_seq, &is_single, err));
+    if (is_single) {
+        TRY(send_create(ctx, first_seq, true, reply, err));
+        if (reply->outcome != OUTCOME_REFUSED) {
+            return grow(ctx, first_seq, reply, err);
         }
     }
-    return status == ST_OK ? create_whole(ctx, first_seq, reply, err) : status;
+    return create_whole(ctx, first_seq, reply, err);
 }
 
 enum fs_status step_clone_early(const struct step_ctx *ctx, const struct api_request *deletion,
@@ -618,28 +608,23 @@ enum fs_status step_clone_early(const struct step_ctx *ctx, const struct api_req
                            .values = ctx->values,
                            .bridges = ctx->bridges,
                            .state = &state};
-    struct api_reply reply = {0};
-    struct strbuf body;
+    API_REPLY(reply);
     uint64_t first_seq = 0;
     bool is_single = false;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     own.right.step = clone->id;
     own.right.await_copy = NULL;
-    enum fs_status status = prepare(&own, &first_seq, &is_single, err);
-    status = status == ST_OK ? put_config(&own, first_seq, is_single, &body, err) : status;
+    TRY(prepare(&own, &first_seq, &is_single, err));
+    TRY(put_config(&own, first_seq, is_single, &body, err));
     own.body = body.text;
     const struct api_request request = {
         .region = clone->region, .subject = clone->subject, .body = body.text};
-    if (status == ST_OK) {
-        status = api_replace_stream((struct api_call){ctx->api, &ctx->right, deletion},
-                                    (struct api_call){own.api, &own.right, &request}, &reply, err);
+    TRY(api_replace_stream((struct api_call){ctx->api, &ctx->right, deletion},
+                           (struct api_call){own.api, &own.right, &request}, &reply, err));
+    if (reply.outcome == OUTCOME_REFUSED) {
+        TRY(step_send(&own, &reply, err)); /* which repairs a config that the servers refuse */
     }
-    if (status == ST_OK && reply.outcome == OUTCOME_REFUSED) {
-        status = step_send(&own, &reply, err); /* which repairs a config that the servers refuse */
-    }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    return status;
+    return ST_OK;
 }
 
 /* True if the source has grown so much that the clone is about to hit its max_bytes. */
@@ -701,8 +686,8 @@ static enum fs_status restart(struct step_ctx *ctx, const struct stream_info *in
     state_of(ctx)->has_origin = false; /* has_stalled() has waited since */
     /* As in grow(), no message is lost, and a resume creates the copy. What its consumers have
      * acknowledged goes with it, so they deliver again from their recorded floors. */
-    enum fs_status status = delete_copy(ctx, reply, err);
-    return status == ST_OK ? create(ctx, reply, err) : status;
+    TRY(delete_copy(ctx, reply, err));
+    return create(ctx, reply, err);
 }
 
 /* Spare the first check of a clone that was just created in one request, whose reply is its info. */
@@ -747,7 +732,7 @@ static enum fs_status continue_existing(struct step_ctx *ctx, const struct api_r
 
 static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct api_reply found = {0};
+    API_REPLY(found);
     enum fs_status status = ST_OK;
     bool exists = step_take_stream(ctx, &found) == STEP_CHECK_YES;
     if (!exists) {
@@ -760,7 +745,6 @@ static enum fs_status execute_clone(struct step_ctx *ctx, struct api_reply *repl
         exists = step_take_stream(ctx, &found) == STEP_CHECK_YES;
     }
     status = exists ? continue_existing(ctx, &found, reply, err) : status;
-    api_reply_end(&found);
     return status;
 }
 

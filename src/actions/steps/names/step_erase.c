@@ -27,11 +27,9 @@
 
 static enum step_check check_held(struct step_ctx *ctx)
 {
-    enum step_check checked = step_check_parked(ctx, TAIL_MIRROR_HELD ">", ctx->state);
-    if (checked == STEP_CHECK_YES) {
-        step_note(ctx, "the tail mirror keeps its messages until they are reconciled");
-    }
-    return checked;
+    TRY_CHECK(step_check_parked(ctx, TAIL_MIRROR_HELD ">", ctx->state));
+    step_note(ctx, "the tail mirror keeps its messages until they are reconciled");
+    return STEP_CHECK_YES;
 }
 
 const struct step_ops step_ops_hold = {.check = check_held,
@@ -43,12 +41,10 @@ const struct step_ops step_ops_hold = {.check = check_held,
 /* True if a stream with the step's name responds from this cluster. */
 static bool responds_from(struct step_ctx *ctx, const char *cluster)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_info info;
-    bool responds = step_query_info(ctx, ctx->step->stream, &reply, &info) == STEP_CHECK_YES &&
-                    stream_info_is_in(&info, cluster);
-    api_reply_end(&reply);
-    return responds;
+    return step_query_info(ctx, ctx->step->stream, &reply, &info) == STEP_CHECK_YES &&
+           stream_info_is_in(&info, cluster);
 }
 
 /* The name may be taken again at once: by this step, by an application if no interim stream has
@@ -83,7 +79,8 @@ static enum step_check query_origin(struct step_ctx *ctx)
     api_reply_end(&reply);
     checked = step_query_listed(ctx, NULL);
     if (checked != STEP_CHECK_YES || is_recreated(ctx)) {
-        return checked == STEP_CHECK_YES ? STEP_CHECK_NO : checked;
+        TRY_CHECK(checked);
+        return STEP_CHECK_NO;
     }
     return step_has_planned(ctx, "may_be_recreated")
                ? step_report(ctx, STEP_CHECK_NO_RESPONSE,
@@ -156,7 +153,7 @@ static bool is_answering(struct step_ctx *ctx)
                                         .subject = SYS_PING_JSZ,
                                         .body = JSON_BODY(JSON_TEXT("cluster", home)),
                                         .wait_ns = PING_NS};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_found = false, is_read = api_read(ctx->api, &request, &reply, NULL) == ST_OK;
     struct json_lines lines = json_lines(json_span_buf(&reply.body));
     while (is_read && !is_found && json_lines_next(&lines)) {
@@ -165,18 +162,17 @@ static bool is_answering(struct step_ctx *ctx)
     if (ctx->silent_ns != NULL && is_read && !reply.is_unsent) {
         *ctx->silent_ns = is_found ? 0 : clock_mono_ns();
     }
-    api_reply_end(&reply);
     return is_found;
 }
 
 /* Every failure is a retryable ST_TIMEOUT: the region's servers may still be starting. */
 static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
 {
-    struct api_reply info = {0};
+    API_REPLY(info);
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &info);
-    checked =
-        checked == STEP_CHECK_YES ? step_query_replicas(ctx, json_span_buf(&info.body)) : checked;
-    api_reply_end(&info);
+    if (checked == STEP_CHECK_YES) {
+        checked = step_query_replicas(ctx, json_span_buf(&info.body));
+    }
     return checked == STEP_CHECK_YES
                ? ST_OK
                : err_set(err, ST_TIMEOUT,
@@ -199,12 +195,11 @@ static void purge_old_names(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct step_copy *copy = ctx->state;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     if (step->expect != NULL && stream_is_bucket(step->stream) && !stream_is_kv(step->stream)) {
         step_purge_urgent_names(ctx, step->expect, &reply);
     }
     copy->has_purged_names = true;
-    api_reply_end(&reply);
 }
 
 static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -212,21 +207,19 @@ static enum fs_status reconcile(struct step_ctx *ctx, struct api_reply *reply, s
     char tail[NATS_SUBJECT_BYTES / 2];
     /* The origin goes only after each of its messages is in the promoted stream, or saved as a
      * conflict. A run that dies in between compares both streams again, and copies the rest. */
-    enum fs_status status = step_copy_all(ctx, err);
-    status = status == ST_OK ? step_save_conflicts(ctx, err) : status;
-    status = status == ST_OK ? keep_reconciled(ctx, err) : status;
-    if (status == ST_OK) {
-        purge_old_names(ctx);
-    }
+    TRY(step_copy_all(ctx, err));
+    TRY(step_save_conflicts(ctx, err));
+    TRY(keep_reconciled(ctx, err));
+    purge_old_names(ctx);
     /* The tail mirror has only messages of the origin, so a later `reconcile` could copy them
      * twice. It is purged last, because it is their only other copy if the region fails again. */
-    if (status == ST_OK && step_planned_text(ctx, PLAN_TAIL, tail, sizeof(tail))) {
-        status = step_empty_tail(ctx, tail, 0, reply, err);
-        if (status == ST_OK && reply->outcome != OUTCOME_OK && reply->code != JS_ERR_NO_STREAM) {
-            status = err_set(err, ST_TIMEOUT, "%.255s was not purged: %.200s", tail, reply->text);
+    if (step_planned_text(ctx, PLAN_TAIL, tail, sizeof(tail))) {
+        TRY(step_empty_tail(ctx, tail, 0, reply, err));
+        if (reply->outcome != OUTCOME_OK && reply->code != JS_ERR_NO_STREAM) {
+            return err_set(err, ST_TIMEOUT, "%.255s was not purged: %.200s", tail, reply->text);
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* A stream without a mirror has no successor to take its messages. */
@@ -290,10 +283,7 @@ static enum fs_status delete_origin(struct step_ctx *ctx, struct api_reply *repl
                                         .subject = ctx->step->subject,
                                         .expects_silence = true,
                                         .is_unanswered = true};
-    enum fs_status status = step_clone_early(ctx, &request, ctx->step + 1, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(step_clone_early(ctx, &request, ctx->step + 1, err));
     copy->has_cloned = true;
     reply->outcome = OUTCOME_UNKNOWN; /* the check reads it back */
     char subject[STEP_SUBJECT_BYTES];
@@ -361,14 +351,15 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
     /* Only a fenced stream is deleted, because any other of this name may be its replacement. The
      * region can return at any moment, so the choice below is based on a ping that has just
      * ended. */
-    enum fs_status status = prepare_delete(ctx, &responds, err);
-    if (status == ST_OK && step_has_planned(ctx, PLAN_ORIGIN)) {
-        status = save_sick_origin(ctx, &responds, reply, err);
-    } else if (status == ST_OK && responds) {
-        status = ctx->step->expect != NULL ? check_replicas(ctx, err) : refuse_emptying(ctx, err);
-        status = status == ST_OK ? reconcile(ctx, reply, err) : status;
+    TRY(prepare_delete(ctx, &responds, err));
+    if (step_has_planned(ctx, PLAN_ORIGIN)) {
+        TRY(save_sick_origin(ctx, &responds, reply, err));
+    } else if (responds) {
+        TRY(ctx->step->expect != NULL ? check_replicas(ctx, err) : refuse_emptying(ctx, err));
+        TRY(reconcile(ctx, reply, err));
     }
-    if (status == ST_OK && !responds) {
+    enum fs_status status = ST_OK;
+    if (!responds) {
         /* A partitioned region is silent too, so the guards must confirm its death. Unreplicated
          * messages then survive only in the held tail mirror, or in the folder that a gate sets
          * aside, which is why the gates' record was stored above. */
@@ -379,9 +370,10 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
         /* Retry: a region that the guards see as alive may respond in a moment. */
         status = status == ST_REFUSED ? ST_TIMEOUT : status;
     }
+    TRY(status);
     /* If the run dies after this, a promoted stream keeps the writes under its interim name. The
      * resume finds the origin gone, or its replacement in the standby, and deletes nothing. */
-    return status == ST_OK ? delete_origin(ctx, reply, err) : status;
+    return delete_origin(ctx, reply, err);
 }
 
 const struct step_ops step_ops_erase = {

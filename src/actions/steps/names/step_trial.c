@@ -22,7 +22,6 @@
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -55,13 +54,12 @@ static enum fs_status send_request(const struct trial *trial, const char *prefix
     const struct api_request request = {
         .region = ctx->step->region, .subject = subject, .body = body, .wait_ns = ANSWER_NS};
     const struct api_reply *reply = trial->reply;
-    enum fs_status status = api_change(ctx->api, &ctx->right, &request, trial->reply, trial->err);
+    TRY(api_change(ctx->api, &ctx->right, &request, trial->reply, trial->err));
     bool is_silent = reply->outcome == OUTCOME_UNKNOWN || reply->code == JS_ERR_NO_META_LEADER ||
                      (reply->is_unsent && !reply->is_denied);
-    return status == ST_OK && is_silent
-               ? err_set(trial->err, ST_TIMEOUT, "the trial stream %.200s: %.250s", trial->name,
-                         reply->text)
-               : status;
+    return is_silent ? err_set(trial->err, ST_TIMEOUT, "the trial stream %.200s: %.250s",
+                               trial->name, reply->text)
+                     : ST_OK;
 }
 
 /* max_bytes 0: as in the config. */
@@ -69,10 +67,9 @@ static enum fs_status send_config(const struct trial *trial, const char *prefix,
                                   const struct stream_config *config, int64_t max_bytes)
 {
     char subject[STEP_SUBJECT_BYTES], size[NUMBER_TEXT_BYTES];
-    struct strbuf name, subjects, body;
-    strbuf_init(&name, alloc_heap());
-    strbuf_init(&subjects, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(name);
+    TEXT_BUF(subjects);
+    TEXT_BUF(body);
     (void)snprintf(subject, sizeof(subject), "_TRIAL.%s.>", trial->name);
     strbuf_put_json(&name, trial->name);
     struct json_out out = json_out(&subjects);
@@ -83,13 +80,9 @@ static enum fs_status send_config(const struct trial *trial, const char *prefix,
                                  config->is_mirror ? (struct edit){"mirror", mirror}
                                                    : (struct edit){"subjects", subjects.text},
                                  {"max_bytes", size}};
-    enum fs_status status = edit_object(config->raw.text, config->raw.length, edits,
-                                        max_bytes > 0 ? 3 : 2, &body, trial->err);
-    status = status == ST_OK ? send_request(trial, prefix, body.text) : status;
-    strbuf_destroy(&name);
-    strbuf_destroy(&subjects);
-    strbuf_destroy(&body);
-    return status;
+    TRY(edit_object(config->raw.text, config->raw.length, edits, max_bytes > 0 ? 3 : 2, &body,
+                    trial->err));
+    return send_request(trial, prefix, body.text);
 }
 
 static enum fs_status try_once(struct trial *trial, const char *prefix,
@@ -177,19 +170,19 @@ static enum fs_status try_stages(struct trial *trial)
     struct json_span body = step_body(trial->ctx);
     struct json_span open = json_get(body, "open"), final = json_get(body, "final");
     bool is_in_place = json_is_true(step_planned(trial->ctx, "in_place"), "");
-    enum fs_status status = try_config(trial, JS_STREAM_CREATE, "copying", "its copy");
-    if (status == ST_OK && !trial->is_computed && !is_in_place) {
-        status = delete_stream(trial);
+    TRY(try_config(trial, JS_STREAM_CREATE, "copying", "its copy"));
+    if (!trial->is_computed && !is_in_place) {
+        TRY(delete_stream(trial));
     }
-    if (status == ST_OK && !trial->is_computed) {
-        status = try_config(trial, is_in_place ? JS_STREAM_UPDATE : JS_STREAM_CREATE, "open",
-                            "its config");
+    if (!trial->is_computed) {
+        TRY(try_config(trial, is_in_place ? JS_STREAM_UPDATE : JS_STREAM_CREATE, "open",
+                       "its config"));
     }
-    if (status == ST_OK && !trial->is_computed &&
+    if (!trial->is_computed &&
         (open.length != final.length || memcmp(open.text, final.text, open.length) != 0)) {
-        status = try_config(trial, JS_STREAM_UPDATE, "final", "its final config");
+        TRY(try_config(trial, JS_STREAM_UPDATE, "final", "its final config"));
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status check_account(struct trial *trial)
@@ -210,16 +203,14 @@ static enum fs_status prove(struct trial *trial)
 {
     struct err *err = trial->err;
     trial->reduced_bytes = 0;
-    enum fs_status status = check_account(trial);
-    if (status == ST_OK) {
-        status = try_stages(trial);
-        trial->err = status == ST_OK ? err : NULL;
-        /* The trial stream has no messages, but reserves the space that the replacement needs, so
+    TRY(check_account(trial));
+    enum fs_status status = try_stages(trial);
+    trial->err = status == ST_OK ? err : NULL;
+    /* The trial stream has no messages, but reserves the space that the replacement needs, so
          * it goes after a failure too. If the run dies first, the next attempt deletes it. */
-        enum fs_status deleted = delete_stream(trial);
-        status = status == ST_OK ? deleted : status;
-        trial->err = err;
-    }
+    enum fs_status deleted = delete_stream(trial);
+    status = status_first(status, deleted);
+    trial->err = err;
     return status;
 }
 
@@ -231,10 +222,10 @@ static enum fs_status prove_for_all(void *context, struct api_share share, struc
     trial.bytes = share.bytes;
     trial.reply = reply;
     trial.err = err;
-    enum fs_status status = prove(&trial);
+    TRY(prove(&trial));
     /* One trial stream cannot prove that several more streams fit the account's count. */
     bool is_proof = !trial.is_computed && (trial.frees_stream || trial.streams == 1);
-    return status == ST_OK && !is_proof ? ST_REFUSED : status;
+    return !is_proof ? ST_REFUSED : ST_OK;
 }
 
 /* Append what the trial sends, less what it replaces. False if the stream has a reservation of its
@@ -258,8 +249,7 @@ static bool put_likeness(const struct step_ctx *ctx, struct strbuf *out)
 
 static bool is_proven_with_others(struct trial *trial)
 {
-    struct strbuf likeness;
-    strbuf_init(&likeness, alloc_heap());
+    TEXT_BUF(likeness);
     bool is_alike = put_likeness(trial->ctx, &likeness);
     const struct api_request key = {
         .region = trial->ctx->step->region, .subject = MOVE_TRIAL_PREFIX, .body = likeness.text};
@@ -268,9 +258,15 @@ static bool is_proven_with_others(struct trial *trial)
                                   .may_overlap = true,
                                   .run = prove_for_all,
                                   .context = trial};
-    bool is_proven = is_alike && api_share(trial->ctx->api, &work, trial->reply, NULL) == ST_OK;
-    strbuf_destroy(&likeness);
-    return is_proven;
+    return is_alike && api_share(trial->ctx->api, &work, trial->reply, NULL) == ST_OK;
+}
+
+static enum fs_status attempt_proof(struct trial *trial)
+{
+    TRY(step_await_record(trial->ctx, trial->err));
+    TRY(delete_stream(trial));
+    TRY(step_lift_reservation(trial->ctx, &trial->lifted_bytes, trial->err));
+    return prove(trial);
 }
 
 static enum fs_status prove_alone(struct trial *trial)
@@ -278,12 +274,7 @@ static enum fs_status prove_alone(struct trial *trial)
     enum fs_status status = ST_TIMEOUT;
     for (int again = 0; status == ST_TIMEOUT && again <= REPEATS; again++) { /* safe to repeat */
         err_reset(trial->err);
-        status = step_await_record(trial->ctx, trial->err);
-        status = status == ST_OK ? delete_stream(trial) : status;
-        status = status == ST_OK
-                     ? step_lift_reservation(trial->ctx, &trial->lifted_bytes, trial->err)
-                     : status;
-        status = status == ST_OK ? prove(trial) : status;
+        status = attempt_proof(trial);
     }
     return status;
 }

@@ -79,12 +79,13 @@ static enum fs_status set_paused(struct bridge_task *task, const char *stream, b
     enum fs_status status = stream_bridge_pause(ctx->api, &ctx->right, ctx->step->region, stream,
                                                 task->name, wants_pause, &task->reply, &task->err);
     ctx->was_sent = ctx->was_sent || (status == ST_OK && !task->reply.is_unsent);
-    if (status == ST_OK && (task->reply.outcome == OUTCOME_REFUSED ||
-                            await(task, stream, wants_pause ? is_paused : is_running,
-                                  wait_begin(WAIT_BRIDGE_SETTLED)) != STEP_CHECK_YES)) {
+    TRY(status);
+    if (task->reply.outcome == OUTCOME_REFUSED ||
+        await(task, stream, wants_pause ? is_paused : is_running,
+              wait_begin(WAIT_BRIDGE_SETTLED)) != STEP_CHECK_YES) {
         return fail(task, stream, wants_pause ? "was not paused" : "was not resumed");
     }
-    return status;
+    return ST_OK;
 }
 
 /* Pause the interim consumer, and raise the floor to its own. ST_NOT_FOUND if it does not exist. */
@@ -148,32 +149,28 @@ static enum fs_status lower_floor(struct bridge_task *task, uint64_t *floor)
 static enum fs_status move_copy(struct bridge_task *task, uint64_t floor)
 {
     const struct plan_step *step = task->ctx.step;
-    enum fs_status status =
-        plan_step_value(step, PLAN_IS_QUEUE) != NULL ? purge_finished(task, floor) : ST_OK;
-    if (status != ST_OK || plan_step_value(step, PLAN_CAN_RESET) == NULL) {
-        return status;
+    if (plan_step_value(step, PLAN_IS_QUEUE) != NULL) {
+        TRY(purge_finished(task, floor));
     }
-    status =
-        bridge_send(task, JS_CONSUMER_RESET, step->stream, JSON_BODY(JSON_UINT("seq", floor + 1)));
-    return status == ST_OK && task->reply.outcome != OUTCOME_OK
-               ? fail(task, step->stream, "was not reset")
-               : status;
+    if (plan_step_value(step, PLAN_CAN_RESET) == NULL) {
+        return ST_OK;
+    }
+    TRY(bridge_send(task, JS_CONSUMER_RESET, step->stream, JSON_BODY(JSON_UINT("seq", floor + 1))));
+    return task->reply.outcome != OUTCOME_OK ? fail(task, step->stream, "was not reset") : ST_OK;
 }
 
 /* Give a preset consumer its own config. ADOPT would take its new position for a fault. */
 static enum fs_status unmark(struct bridge_task *task)
 {
     struct json_span config = json_get(task->row, "config");
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT("stream_name", task->ctx.step->stream), JSON_SPAN("config", config));
-    enum fs_status status = body.has_failed ? err_set(&task->err, ST_NO_MEMORY, "out of memory")
-                                            : bridge_send(task, consumer_create_prefix(config),
-                                                          task->ctx.step->stream, body.text);
-    strbuf_destroy(&body);
-    return status == ST_OK && task->reply.outcome != OUTCOME_OK
-               ? fail(task, task->ctx.step->stream, "was not updated")
-               : status;
+    if (body.has_failed) {
+        return err_no_memory(&task->err);
+    }
+    TRY(bridge_send(task, consumer_create_prefix(config), task->ctx.step->stream, body.text));
+    return task->reply.outcome != OUTCOME_OK ? fail(task, task->ctx.step->stream, "was not updated")
+                                             : ST_OK;
 }
 
 /* If this fails, REMOVE deletes the consumer with its stream. */
@@ -191,14 +188,16 @@ static void delete_interim(struct bridge_task *task)
 static enum fs_status resume_copy(struct bridge_task *task, uint64_t floor, uint64_t delivered,
                                   bool is_marked)
 {
-    enum fs_status status =
-        step_has_planned(&task->ctx, PLAN_HAS_TTLS) ? lower_floor(task, &floor) : ST_OK;
+    if (step_has_planned(&task->ctx, PLAN_HAS_TTLS)) {
+        TRY(lower_floor(task, &floor));
+    }
     /* The copy's consumer is resumed last: until then it delivers no finished job, and its pause
      * shows the next attempt that the purge and the reset may still be missing. */
-    status = status == ST_OK && delivered < floor ? move_copy(task, floor) : status;
-    status = status == ST_OK && is_marked ? unmark(task) : status;
-    if (status != ST_OK) {
-        return status;
+    if (delivered < floor) {
+        TRY(move_copy(task, floor));
+    }
+    if (is_marked) {
+        TRY(unmark(task));
     }
     stream_bridge_advance(task->bridge, task->name, BRIDGE_RELEASING);
     return set_paused(task, task->ctx.step->stream, false);
@@ -216,12 +215,11 @@ static enum fs_status release_consumer(struct bridge_task *task)
     bool is_marked = json_is_text(info_of(task), "config.description", PRESET_MARK);
     uint64_t delivered = json_u64(info_of(task), "delivered.stream_seq");
     enum fs_status stopped = stop_interim(task, &floor);
-    enum fs_status status = stopped == ST_NOT_FOUND ? ST_OK : stopped;
-    if (status == ST_OK && is_ours) {
-        status = resume_copy(task, floor, delivered, is_marked);
+    if (stopped != ST_NOT_FOUND) {
+        TRY(stopped);
     }
-    if (status != ST_OK) {
-        return status;
+    if (is_ours) {
+        TRY(resume_copy(task, floor, delivered, is_marked));
     }
     task->is_bridged = is_ours;
     if (is_ours && task->bridge != NULL && !takes_requests(info_of(task))) {

@@ -41,7 +41,7 @@ static enum fs_status check_backlog(struct step_ctx *ctx, const struct plan_step
                                     int64_t stream_created_ns, uint64_t *floor, struct err *err)
 {
     const char *subject = JS_SUBJECT(JS_CONSUMER_INFO, adoption->stream, adoption->consumer);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     int64_t created_ns = 0;
     uint64_t acked = json_u64(json_span_text(plan_step_value(adoption, "ack_seq")), ""), owed = 0;
     enum step_check checked = step_query(ctx, subject, NULL, &reply);
@@ -62,7 +62,6 @@ static enum fs_status check_backlog(struct step_ctx *ctx, const struct plan_step
         acked < *floor) {
         *floor = acked;
     }
-    api_reply_end(&reply);
     return status;
 }
 
@@ -70,17 +69,16 @@ enum fs_status step_find_dropped(struct step_ctx *ctx, struct json_span successo
                                  struct err *err)
 {
     const struct stream_info info = stream_info_of(successor);
-    enum fs_status status = ST_OK;
     *floor = UINT64_MAX;
     if (info.config.retention != RETENTION_INTEREST || !info.has_created) {
         return ST_OK;
     }
-    for (size_t i = 0; status == ST_OK && i < ctx->options->step_count; i++) {
+    for (size_t i = 0; i < ctx->options->step_count; i++) {
         if (is_adoption_on_successor(ctx->step, &ctx->options->steps[i])) {
-            status = check_backlog(ctx, &ctx->options->steps[i], info.created_ns, floor, err);
+            TRY(check_backlog(ctx, &ctx->options->steps[i], info.created_ns, floor, err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- a copy that was promoted without this run's drain ---- */
@@ -104,10 +102,9 @@ static uint64_t last_seen_mirrored(const struct step_ctx *ctx)
 static enum step_check is_still_copy(struct step_ctx *ctx, const struct stream_state *interim,
                                      const struct stream_state *successor, uint64_t seq)
 {
-    enum step_check checked = step_has_copied(ctx, ctx->step->stream, successor->last_seq, seq);
+    TRY_CHECK(step_has_copied(ctx, ctx->step->stream, successor->last_seq, seq));
     bool has_first = interim->messages > 0 && interim->first_seq <= seq;
-    return checked == STEP_CHECK_YES && has_first ? step_is_copied(ctx, interim->first_seq)
-                                                  : checked;
+    return has_first ? step_is_copied(ctx, interim->first_seq) : STEP_CHECK_YES;
 }
 
 /* The sequence up to which the promoted copy has received the interim stream's messages. */
@@ -119,10 +116,7 @@ static enum fs_status find_mirrored(struct step_ctx *ctx, const struct stream_in
     uint64_t marked = 0, seen = last_seen_mirrored(ctx);
     bool is_marked = drain_mark_read(interim->config.raw, &marked);
     seen = marked > seen ? marked : seen;
-    enum fs_status status = step_find_boundary(ctx, false, out, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(step_find_boundary(ctx, false, out, err));
     enum step_check is_copy = STEP_CHECK_YES;
     if (seen > *out) {
         *out = seen;
@@ -150,7 +144,8 @@ static enum fs_status keep_copied_to(struct step_ctx *ctx, struct err *err)
     struct stream_state successor = {0};
     enum fs_status status = step_require(ctx, step_query_expected_state(ctx, &successor), err);
     number_print_u64(json, successor.last_seq);
-    return status == ST_OK ? step_keep(ctx, STEP_COPIED_TO, json, err) : status;
+    TRY(status);
+    return step_keep(ctx, STEP_COPIED_TO, json, err);
 }
 
 static enum fs_status copy_rest(struct step_ctx *ctx, const struct stream_info *interim,
@@ -160,11 +155,11 @@ static enum fs_status copy_rest(struct step_ctx *ctx, const struct stream_info *
     struct step_copy *copy = ctx->state;
     const struct stream_state held = interim->state;
     uint64_t mirrored = 0, dropped = 0;
-    enum fs_status status = find_mirrored(ctx, interim, successor, &mirrored, err);
-    status = status == ST_OK ? step_require(ctx, step_keep_mirrored(ctx, mirrored), err) : status;
-    status = status == ST_OK ? step_find_dropped(ctx, successor->raw, &dropped, err) : status;
+    TRY(find_mirrored(ctx, interim, successor, &mirrored, err));
+    TRY(step_require(ctx, step_keep_mirrored(ctx, mirrored), err));
+    TRY(step_find_dropped(ctx, successor->raw, &dropped, err));
     uint64_t after = dropped < mirrored ? dropped : mirrored;
-    if (status == ST_OK && after < held.last_seq) {
+    if (after < held.last_seq) {
         step_end_copying(ctx);
         copy->copying = copying_new(&(struct copying_options){.api = ctx->api,
                                                               .stream = step->stream,
@@ -177,13 +172,14 @@ static enum fs_status copy_rest(struct step_ctx *ctx, const struct stream_info *
                                                               .is_stopping = ctx->is_stopping,
                                                               .on_status = ctx->on_status,
                                                               .context = ctx->listener});
-        status = copy->copying != NULL ? step_copy_all(ctx, err)
-                                       : err_set(err, ST_NO_MEMORY, "out of memory");
-        status = status == ST_OK ? keep_copied_to(ctx, err) : status;
+        if (copy->copying == NULL) {
+            return err_no_memory(err);
+        }
+        TRY(step_copy_all(ctx, err));
+        TRY(keep_copied_to(ctx, err));
     }
     /* REMOVE compares the streams at this sequence, so it must be one that they share. */
-    return status == ST_OK ? step_keep_drained(ctx, &held, after < held.last_seq ? 0 : after, err)
-                           : status;
+    return step_keep_drained(ctx, &held, after < held.last_seq ? 0 : after, err);
 }
 
 bool step_read_mirrored(const struct stream_config *successor, uint64_t *seq)
@@ -198,24 +194,21 @@ bool step_read_mirrored(const struct stream_config *successor, uint64_t *seq)
 enum fs_status step_complete_drain(struct step_ctx *ctx, const struct stream_info *fenced,
                                    struct err *err)
 {
-    struct api_reply reply = {0};
-    enum step_check checked = step_query_replicas(ctx, fenced->raw);
-    checked = checked == STEP_CHECK_YES ? step_query_expected(ctx, &reply) : checked;
+    API_REPLY(reply);
+    TRY(step_require(ctx, step_query_replicas(ctx, fenced->raw), err));
+    TRY(step_require(ctx, step_query_expected(ctx, &reply), err));
     const struct stream_info successor = step_info_of(&reply);
-    enum fs_status status = step_require(ctx, checked, err);
     struct stream_state drained = fenced->state;
-    if (status == ST_OK && step_read_mirrored(&successor.config, &drained.last_seq)) {
+    if (step_read_mirrored(&successor.config, &drained.last_seq)) {
         /* REMOVE finds any later message. */
-        status = step_keep_drained(ctx, &drained, drained.last_seq, err);
-    } else if (status == ST_OK &&
-               (successor.config.is_mirror || successor.config.is_half_restored)) {
-        status = err_set(err, ST_REFUSED, "this run has not drained %.255s: plan again",
-                         ctx->step->stream);
-    } else if (status == ST_OK) {
-        status = copy_rest(ctx, fenced, &successor, err);
+        TRY(step_keep_drained(ctx, &drained, drained.last_seq, err));
+    } else if (successor.config.is_mirror || successor.config.is_half_restored) {
+        return err_set(err, ST_REFUSED, "this run has not drained %.255s: plan again",
+                       ctx->step->stream);
+    } else {
+        TRY(copy_rest(ctx, fenced, &successor, err));
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 void step_append_completion(struct step_ctx *ctx)
@@ -266,28 +259,23 @@ static enum step_check check_unreserved(struct step_ctx *ctx)
 static enum fs_status execute_unreserve(struct step_ctx *ctx, struct api_reply *reply,
                                         struct err *err)
 {
-    struct api_reply info = {0};
+    API_REPLY(info);
     struct json_span config = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status = step_query_config(ctx, &info, &config, err);
-    if (status == ST_OK && step_value(ctx, STEP_DRAINED) == NULL) {
+    TEXT_BUF(body);
+    TRY(step_query_config(ctx, &info, &config, err));
+    if (step_value(ctx, STEP_DRAINED) == NULL) {
         const struct stream_info interim = step_info_of(&info);
-        status = step_complete_drain(ctx, &interim, err);
+        TRY(step_complete_drain(ctx, &interim, err));
     }
     /* The reserving subject goes last. A run that dies before this update leaves it in place, so
      * the next run knows that the drain is unfinished, and the interim stream is not deleted. */
-    if (status == ST_OK) {
-        status = drain_mark_put(ctx->step->stream, config, drained_seq(ctx), &body, err);
-    }
-    status = status == ST_OK ? step_send_body(ctx, body.text, reply, err) : status;
-    strbuf_destroy(&body);
-    api_reply_end(&info);
-    reply->is_confirmed = status == ST_OK && reply->outcome == OUTCOME_OK;
+    TRY(drain_mark_put(ctx->step->stream, config, drained_seq(ctx), &body, err));
+    TRY(step_send_body(ctx, body.text, reply, err));
+    reply->is_confirmed = reply->outcome == OUTCOME_OK;
     if (reply->is_confirmed) {
         describe(ctx);
     }
-    return status;
+    return ST_OK;
 }
 
 const struct step_ops step_ops_unreserve = {

@@ -21,25 +21,19 @@ static enum fs_status create_consumer(struct step_ctx *ctx, const char *stream, 
                                       struct json_span from, struct err *err)
 {
     char name[STREAM_NAME_BYTES] = "";
-    struct api_reply reply = {0};
-    struct strbuf config, body;
-    strbuf_init(&config, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(config);
+    TEXT_BUF(body);
     enum fs_status status = put(from, &config, err);
     (void)json_get_text(json_span_buf(&config), "name", name, sizeof(name));
     JSON_PUT(&body, JSON_TEXT("stream_name", stream), JSON_SPAN("config", json_span_buf(&config)));
-    if (status == ST_OK) {
-        status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                 : step_change(ctx, JS_SUBJECT(JS_CONSUMER_CREATE, stream, name),
-                                               body.text, &reply, err);
+    TRY(status);
+    TRY(strbuf_check(&body, err));
+    TRY(step_change(ctx, JS_SUBJECT(JS_CONSUMER_CREATE, stream, name), body.text, &reply, err));
+    if (reply.outcome != OUTCOME_OK) {
+        return err_set(err, ST_REFUSED, "%s", reply.text);
     }
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
-        status = err_set(err, ST_REFUSED, "%s", reply.text);
-    }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    strbuf_destroy(&config);
-    return status;
+    return ST_OK;
 }
 
 /* Is this row of the interim stream's consumers one whose watcher gets its heartbeats? */
@@ -64,10 +58,9 @@ static enum fs_status list_holding(struct step_ctx *ctx, struct strbuf *list, ui
 
 /* ---- HOLD_WATCHES ---- */
 
-static enum fs_status hold_one(struct step_ctx *ctx, struct json_span config, void *context,
+static enum fs_status hold_one(struct step_ctx *ctx, struct json_span config, void *,
                                struct err *err)
 {
-    (void)context;
     return create_consumer(ctx, ctx->step->expect, watch_put_holding, config, err);
 }
 
@@ -107,18 +100,16 @@ static enum fs_status hold_all(struct step_ctx *ctx, uint64_t *held, struct err 
 {
     uint64_t known = step_planned_u64(ctx, WATCH_COUNT);
     bool has_held = false;
-    enum fs_status status = hold_retrying(ctx, &has_held, err);
-    if (status != ST_OK || (known == 0 && !has_held)) {
-        return status;
+    TRY(hold_retrying(ctx, &has_held, err));
+    if (known == 0 && !has_held) {
+        return ST_OK;
     }
-    struct strbuf list;
-    status = list_holding(ctx, &list, held, err);
-    strbuf_destroy(&list);
-    return status == ST_OK && *held < known
-               ? err_set(err, ST_NOT_FOUND,
-                         "only %" PRIu64 " of its %" PRIu64 " watchers have reconnected", *held,
-                         known)
-               : status;
+    AUTO(strbuf_destroy) struct strbuf list = {0};
+    TRY(list_holding(ctx, &list, held, err));
+    return *held < known ? err_set(err, ST_NOT_FOUND,
+                                   "only %" PRIu64 " of its %" PRIu64 " watchers have reconnected",
+                                   *held, known)
+                         : ST_OK;
 }
 
 static enum fs_status execute_hold(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -142,28 +133,24 @@ const struct step_ops step_ops_hold_watches = {.execute = execute_hold};
 
 /* The holding consumer stays. Its heartbeats then disagree with what the watcher has received, so the
  * watcher replaces both with a consumer of its own. */
-static enum fs_status release_one(struct step_ctx *ctx, struct json_span row, void *context,
+static enum fs_status release_one(struct step_ctx *ctx, struct json_span row, void *,
                                   struct err *err)
 {
-    (void)context;
     return is_holding(row) ? create_consumer(ctx, ctx->step->stream, watch_put_serving,
                                              json_get(row, "config"), err)
                            : ST_OK;
 }
 
-static enum fs_status execute_release(struct step_ctx *ctx, struct api_reply *reply,
-                                      struct err *err)
+static enum fs_status execute_release(struct step_ctx *ctx, struct api_reply *reply, struct err *)
 {
-    struct strbuf list;
+    AUTO(strbuf_destroy) struct strbuf list = {0};
     struct err why = {0};
     uint64_t held = 0;
-    (void)err;
     enum fs_status status = list_holding(ctx, &list, &held, &why);
     if (status == ST_OK && held > 0) {
         status = step_each_row(
             ctx, &(struct step_rows){json_span_buf(&list), release_one, NULL, true}, &why);
     }
-    strbuf_destroy(&list);
     return status == ST_OK
                ? step_done(reply, "%" PRIu64 " watcher%s on", held, held == 1 ? " goes" : "s go")
                : step_done(reply,

@@ -8,21 +8,19 @@
 #include <inttypes.h>
 
 #include "actions/steps/step.h"
-#include "farshore/core/formats/js_errors.h"
 
 static enum step_check check_created(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_info info;
-    enum step_check checked = step_query_info(ctx, ctx->step->stream, &reply, &info);
-    if (checked == STEP_CHECK_YES && info.config.is_fenced) {
-        checked = step_report(ctx, STEP_CHECK_NO, "the fenced origin still has the name");
-    } else if (checked == STEP_CHECK_YES) {
+    TRY_CHECK(step_query_info(ctx, ctx->step->stream, &reply, &info));
+    if (info.config.is_fenced) {
+        return step_report(ctx, STEP_CHECK_NO, "the fenced origin still has the name");
+    } else {
         step_note(ctx, "the stream exists, and continues after sequence %" PRIu64,
                   info.state.last_seq);
     }
-    api_reply_end(&reply);
-    return checked;
+    return STEP_CHECK_YES;
 }
 
 /* The deleted origin's name and reservation, and those of other streams' trials, last a moment. */
@@ -36,16 +34,16 @@ static bool may_pass(const struct api_reply *reply)
 static enum fs_status execute_create(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct wait wait = wait_begin(WAIT_CREATE);
-    enum fs_status status = step_send(ctx, reply, err);
-    while (status == ST_OK && may_pass(reply) && wait_retry(&wait)) {
+    TRY(step_send(ctx, reply, err));
+    while (may_pass(reply) && wait_retry(&wait)) {
         if (check_created(ctx) == STEP_CHECK_YES) {
             reply->outcome = OUTCOME_OK;
             reply->code = 0;
             break;
         }
-        status = step_send(ctx, reply, err);
+        TRY(step_send(ctx, reply, err));
     }
-    return status;
+    return ST_OK;
 }
 
 const struct step_ops step_ops_create_empty = {

@@ -13,7 +13,6 @@
 #include "actions/steps/step.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/lifted_limits.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/health/view_subjects.h"
@@ -35,32 +34,24 @@ struct step_fence {
 enum step_check step_query_owners(struct step_ctx *ctx, struct json_span subject,
                                   struct api_reply *reply)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_SPAN("subject", subject));
-    enum step_check checked = body.has_failed ? STEP_CHECK_NO_RESPONSE
-                                              : step_query(ctx, JS_STREAM_NAMES, body.text, reply);
-    strbuf_destroy(&body);
-    return checked;
+    return body.has_failed ? STEP_CHECK_NO_RESPONSE
+                           : step_query(ctx, JS_STREAM_NAMES, body.text, reply);
 }
 
 /* Does the step's stream have this subject? */
 static enum step_check check_subject(struct step_ctx *ctx, struct json_span subject)
 {
     char text[STEP_SUBJECT_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     (void)json_get_text(subject, "", text, sizeof(text));
-    enum step_check checked = step_query_owners(ctx, subject, &reply);
-    if (checked == STEP_CHECK_YES) {
-        const char *stream = ctx->step->expect;
-        checked =
-            json_lists_text(json_span_buf(&reply.body), "streams", stream)
-                ? step_report(ctx, STEP_CHECK_YES, "%.200s has the subject %.250s", stream, text)
-                : step_report(ctx, STEP_CHECK_NO, "%.200s does not have the subject %.250s yet",
-                              stream, text);
-    }
-    api_reply_end(&reply);
-    return checked;
+    TRY_CHECK(step_query_owners(ctx, subject, &reply));
+    const char *stream = ctx->step->expect;
+    return json_lists_text(json_span_buf(&reply.body), "streams", stream)
+               ? step_report(ctx, STEP_CHECK_YES, "%.200s has the subject %.250s", stream, text)
+               : step_report(ctx, STEP_CHECK_NO, "%.200s does not have the subject %.250s yet",
+                             stream, text);
 }
 
 /* Does the stream have all subjects of this config (is_wanted), or none of them (!is_wanted)? */
@@ -97,17 +88,17 @@ static enum step_check check_leader(struct step_ctx *ctx)
 
 enum step_check step_check_assigned(struct step_ctx *ctx)
 {
-    enum step_check checked = check_all_subjects(ctx, ctx->body, true);
-    return checked == STEP_CHECK_YES ? check_all_subjects(ctx, ctx->step->undo_body, false)
-                                     : checked;
+    TRY_CHECK(check_all_subjects(ctx, ctx->body, true));
+    return check_all_subjects(ctx, ctx->step->undo_body, false);
 }
 
 enum step_check step_check_parked(struct step_ctx *ctx, const char *parked, bool *was_absent)
 {
     enum step_check checked = step_query_listed(ctx, parked);
     *was_absent = *was_absent || checked == STEP_CHECK_NO;
+    TRY_CHECK(checked);
     /* A stream that was always listed may have a wildcard, or have been parked by someone else. */
-    return checked == STEP_CHECK_YES && !*was_absent ? step_check_assigned(ctx) : checked;
+    return !*was_absent ? step_check_assigned(ctx) : STEP_CHECK_YES;
 }
 
 static enum step_check check_fenced(struct step_ctx *ctx)
@@ -156,15 +147,11 @@ static enum step_check check_subjects(struct step_ctx *ctx)
 static enum step_check check_unfenced(struct step_ctx *ctx)
 {
     const struct step_fence *fence = ctx->state;
-    enum step_check checked = check_subjects(ctx);
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
+    TRY_CHECK(check_subjects(ctx));
     if (fence->lifted == 0) {
-        return step_report(ctx, checked, "%.255s has its subjects again", ctx->step->stream);
+        return step_report(ctx, STEP_CHECK_YES, "%.255s has its subjects again", ctx->step->stream);
     }
-    struct strbuf names;
-    strbuf_init(&names, alloc_heap());
+    TEXT_BUF(names);
     for (enum lifted_limit i = 0; i < LIFTED_LIMITS; i++) {
         if ((fence->lifted & LIFTED_BIT(i)) != 0) {
             STRBUF_PUT(&names, names.length > 0 ? ", " : "", lifted_name(i));
@@ -174,8 +161,7 @@ static enum step_check check_unfenced(struct step_ctx *ctx)
               "%.200s has its subjects, but SET ITS %.120s AGAIN: the fence lifted the limits, "
               "and the saved ones could delete messages or were refused",
               ctx->step->stream, names.text);
-    strbuf_destroy(&names);
-    return checked;
+    return STEP_CHECK_YES;
 }
 
 /* ---- limits ---- */
@@ -207,17 +193,17 @@ static enum fs_status send_lifted(struct step_ctx *ctx, const char *config, unsi
 {
     enum fs_status status = ST_OK;
     unsigned except = 0, required = 0;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     do {
         except |= required;
         strbuf_reset(&body);
         status = lifted_put(json_span_text(config), clock_wall_ns(), except, &body, err);
         *lifted = find_lifted(json_span_buf(&body));
-        status = status == ST_OK ? step_send_body(ctx, body.text, reply, err) : status;
+        if (status == ST_OK) {
+            status = step_send_body(ctx, body.text, reply, err);
+        }
         required = status == ST_OK ? find_required(reply) & *lifted & ~except : 0;
     } while (required != 0);
-    strbuf_destroy(&body);
     return status;
 }
 
@@ -235,7 +221,7 @@ static bool are_subjects_within(struct step_ctx *ctx, const struct stream_info *
         return true; /* even if all other subjects have only one message */
     }
     const char *subject = JS_SUBJECT(JS_STREAM_INFO, ctx->step->stream);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_within = subjects > 0;
     for (uint64_t offset = 0, count = 0; is_within && offset < subjects;) {
         uint64_t before = offset;
@@ -249,7 +235,6 @@ static bool are_subjects_within(struct step_ctx *ctx, const struct stream_info *
         }
         is_within = is_within && offset > before;
     }
-    api_reply_end(&reply);
     return is_within;
 }
 
@@ -297,13 +282,10 @@ static enum fs_status fence_moving(struct step_ctx *ctx, struct api_reply *reply
         return ST_OK;
     }
     const struct edit unplace = {"placement", NULL};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     (void)step_send_cancel(ctx, step->region, reply, NULL); /* the fence works without it too */
-    enum fs_status status = edit_object(ctx->body, strlen(ctx->body), &unplace, 1, &body, err);
-    status = status == ST_OK ? send_lifted(ctx, body.text, &fence->lifted, reply, err) : status;
-    strbuf_destroy(&body);
-    return status;
+    TRY(edit_object(ctx->body, strlen(ctx->body), &unplace, 1, &body, err));
+    return send_lifted(ctx, body.text, &fence->lifted, reply, err);
 }
 
 /* Read the stream's current config. After one origin was silent, no fence waits for another. */
@@ -333,8 +315,7 @@ static enum fs_status send_restored(struct step_ctx *ctx, const struct api_reply
     struct json_span config = info.config.raw;
     enum fs_status status = ST_OK;
     unsigned refused = 0;
-    struct strbuf restored;
-    strbuf_init(&restored, alloc_heap());
+    TEXT_BUF(restored);
     fence->lifted = find_exceeded(ctx, &info);
     do {
         fence->lifted |= refused;
@@ -345,7 +326,6 @@ static enum fs_status send_restored(struct step_ctx *ctx, const struct api_reply
                            (reply->code == JS_ERR_NO_STORAGE || reply->code == JS_ERR_NO_MEMORY);
         refused = lacks_space ? LIFTED_BIT(LIFTED_BYTES) & find_lifted(config) & ~fence->lifted : 0;
     } while (refused != 0);
-    strbuf_destroy(&restored);
     return status;
 }
 
@@ -354,23 +334,21 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
 {
     struct step_fence *fence = ctx->state;
     struct json_span config = {0};
-    struct api_reply info = {0};
-    enum fs_status status = ST_OK;
+    API_REPLY(info);
     /* An update replaces the whole config, and the plan's may be outdated. A lower limit in it
      * would delete messages when the region returns, so the limits are lifted unless the current
      * config was read. They are noted in the same update, so that no crash can lose them. */
     if (!read_config(ctx, &info, &config)) {
-        status = send_lifted(ctx, ctx->body, &fence->lifted, reply, err);
+        TRY(send_lifted(ctx, ctx->body, &fence->lifted, reply, err));
     } else if (ctx->step->kind == DO_UNFENCE) {
-        status = send_restored(ctx, &info, reply, err);
+        TRY(send_restored(ctx, &info, reply, err));
     } else {
-        status = step_send_renewed(ctx, plan_renew_subjects, config, reply, err);
+        TRY(step_send_renewed(ctx, plan_renew_subjects, config, reply, err));
     }
-    api_reply_end(&info);
-    if (status == ST_OK && reply->code == JS_ERR_MOVE_IN_PROGRESS) {
-        status = fence_moving(ctx, reply, err);
+    if (reply->code == JS_ERR_MOVE_IN_PROGRESS) {
+        TRY(fence_moving(ctx, reply, err));
     }
-    if (status == ST_OK && reply->outcome == OUTCOME_OK && step_has_planned(ctx, PLAN_INTERIM) &&
+    if (reply->outcome == OUTCOME_OK && step_has_planned(ctx, PLAN_INTERIM) &&
         step_evaluate_info(ctx, json_span_buf(&reply->body)) == STEP_CHECK_YES) {
         reply->is_confirmed = true; /* the stream's leader answers an update with its STREAM.INFO */
         step_note(ctx, "%.255s no longer has its subjects", ctx->step->stream);
@@ -378,7 +356,7 @@ static enum fs_status set_subjects(struct step_ctx *ctx, struct api_reply *reply
         reply->body = (struct strbuf){0};
         step_pass_info(ctx, &fenced, clock_mono_ns());
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status execute_fence(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -390,18 +368,18 @@ static enum fs_status execute_fence(struct step_ctx *ctx, struct api_reply *repl
     /* A fence removes no message, and a second one changes nothing, so a resume may repeat it. So
      * does this loop: an application's update may lift a dead origin's fence before any poll sees
      * it. */
-    enum fs_status status = set_subjects(ctx, reply, err);
-    for (int sent = 1; sent < SENDS_MOST && status == ST_OK && reply->outcome == OUTCOME_UNKNOWN &&
+    TRY(set_subjects(ctx, reply, err));
+    for (int sent = 1; sent < SENDS_MOST && reply->outcome == OUTCOME_UNKNOWN &&
                        check_fenced(ctx) == STEP_CHECK_NO;
          sent++) {
-        status = set_subjects(ctx, reply, err);
+        TRY(set_subjects(ctx, reply, err));
     }
     /* A read-back would wait in vain if an update has lifted the fence since. QUIESCE notices that. */
-    if (status == ST_OK && reply->outcome == OUTCOME_OK && step_has_planned(ctx, PLAN_ORIGIN)) {
+    if (reply->outcome == OUTCOME_OK && step_has_planned(ctx, PLAN_ORIGIN)) {
         reply->is_confirmed = true;
         step_note(ctx, "%.255s no longer has its subjects", ctx->step->stream);
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status execute_unfence(struct step_ctx *ctx, struct api_reply *reply,

@@ -28,7 +28,6 @@
 #include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/lifted_limits.h"
 #include "farshore/core/formats/mirror_faults.h"
 #include "farshore/core/formats/move.h"
@@ -144,13 +143,9 @@ enum step_check step_evaluate_info(struct step_ctx *ctx, struct json_span info)
 
 enum step_check step_check_promoted(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
-    if (checked == STEP_CHECK_YES) {
-        checked = step_evaluate_info(ctx, json_span_buf(&reply.body));
-    }
-    api_reply_end(&reply);
-    return checked;
+    API_REPLY(reply);
+    TRY_CHECK(step_query_stream(ctx, ctx->step->stream, &reply));
+    return step_evaluate_info(ctx, json_span_buf(&reply.body));
 }
 
 static enum fs_status fail_to_read(const struct step_ctx *ctx, enum fs_status status,
@@ -178,13 +173,9 @@ enum fs_status step_send_renewed(struct step_ctx *ctx,
                                                          struct strbuf *, struct err *),
                                  struct json_span config, struct api_reply *reply, struct err *err)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status =
-        renew(config.text, config.length, ctx->body, strlen(ctx->body), &body, err);
-    status = status == ST_OK ? step_send_body(ctx, body.text, reply, err) : status;
-    strbuf_destroy(&body);
-    return status;
+    TEXT_BUF(body);
+    TRY(renew(config.text, config.length, ctx->body, strlen(ctx->body), &body, err));
+    return step_send_body(ctx, body.text, reply, err);
 }
 
 enum fs_status step_update(struct step_ctx *ctx,
@@ -193,11 +184,9 @@ enum fs_status step_update(struct step_ctx *ctx,
                            struct api_reply *reply, struct err *err)
 {
     struct json_span config = {0};
-    struct api_reply info = {0};
-    enum fs_status status = step_query_config(ctx, &info, &config, err);
-    status = status == ST_OK ? step_send_renewed(ctx, renew, config, reply, err) : status;
-    api_reply_end(&info);
-    return status;
+    API_REPLY(info);
+    TRY(step_query_config(ctx, &info, &config, err));
+    return step_send_renewed(ctx, renew, config, reply, err);
 }
 
 /* Promote with `config`. The standby may lack the space for its max_bytes, and writes matter more. */
@@ -206,22 +195,16 @@ static enum fs_status send_with_space(struct step_ctx *ctx, struct json_span con
                                       struct err *err)
 {
     uint64_t max_bytes = stream_config_of(present).max_bytes;
-    enum fs_status status = step_send_renewed(ctx, plan_renew, config, reply, err);
-    if (status != ST_OK || reply->outcome != OUTCOME_REFUSED ||
-        max_bytes == stream_config_of(config).max_bytes) {
-        return status;
+    TRY(step_send_renewed(ctx, plan_renew, config, reply, err));
+    if (reply->outcome != OUTCOME_REFUSED || max_bytes == stream_config_of(config).max_bytes) {
+        return ST_OK;
     }
     char number[NUMBER_TEXT_BYTES];
-    struct strbuf smaller;
     number_print_u64(number, max_bytes);
-    strbuf_init(&smaller, alloc_heap());
-    status = edit_object(config.text, config.length, &(struct edit){"max_bytes", number}, 1,
-                         &smaller, err);
-    status = status == ST_OK
-                 ? step_send_renewed(ctx, plan_renew, json_span_buf(&smaller), reply, err)
-                 : status;
-    strbuf_destroy(&smaller);
-    return status;
+    TEXT_BUF(smaller);
+    TRY(edit_object(config.text, config.length, &(struct edit){"max_bytes", number}, 1, &smaller,
+                    err));
+    return step_send_renewed(ctx, plan_renew, json_span_buf(&smaller), reply, err);
 }
 
 /* ---- across JetStream domains ---- */
@@ -283,8 +266,7 @@ static enum fs_status store_notes(struct step_ctx *ctx, enum pair_reservation re
     struct pair_change changes[] = {change_of(ctx, subjects, reservation),
                                     change_of(ctx, subjects, PAIR_UNCHANGED),
                                     change_of(ctx, subjects, PAIR_UNCHANGED)};
-    struct strbuf record;
-    strbuf_init(&record, alloc_heap());
+    TEXT_BUF(record);
     put_record(ctx, &record);
     changes[1].kind = NOTE_PROMOTED;
     changes[1].note = record.text;
@@ -295,7 +277,6 @@ static enum fs_status store_notes(struct step_ctx *ctx, enum pair_reservation re
     pair_store_change(ctx->api, &ctx->right, ctx->step->region, changes, ARRAY_COUNT(changes));
     state->has_noted = true;
     text_copy(state->unnoted, sizeof(state->unnoted), changes[1].why);
-    strbuf_destroy(&record);
     return changes[0].status;
 }
 
@@ -340,10 +321,7 @@ static enum step_check evaluate_promotion(struct step_ctx *ctx, const struct str
 
 static enum step_check check_promotion(struct step_ctx *ctx)
 {
-    enum step_check checked = step_check_stream(ctx);
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
+    TRY_CHECK(step_check_stream(ctx));
     /* Its owner may have promoted a reclaimed stream, and with newer subjects than the plan's. */
     const struct stream_info info = step_info_of(&ctx->info);
     bool is_serving = !info.config.is_mirror && !info.config.is_half_restored && info.is_led;
@@ -358,26 +336,17 @@ static enum fs_status send_settings(struct step_ctx *ctx, struct api_reply *repl
 {
     const struct stream_config config = config_of(ctx);
     struct drop_stream stream;
-    struct strbuf wanted, renewed, stripped;
-    strbuf_init(&wanted, alloc_heap());
-    strbuf_init(&renewed, alloc_heap());
-    strbuf_init(&stripped, alloc_heap());
+    TEXT_BUF(wanted);
+    TEXT_BUF(renewed);
+    TEXT_BUF(stripped);
     bool is_too_late = drop_read_stream(json_span_buf(&ctx->info.body), &stream) &&
                        drop_starts_too_late(&stream, step_body(ctx));
-    enum fs_status status =
-        edit_object(ctx->body, strlen(ctx->body), &(struct edit){"first_seq", NULL},
-                    is_too_late ? 1 : 0, &wanted, err);
-    status = status == ST_OK ? plan_renew_settings(config.raw.text, config.raw.length, wanted.text,
-                                                   wanted.length, &renewed, err)
-                             : status;
-    status = status == ST_OK ? promoted_strip(json_span_buf(&renewed), &stripped, err) : status;
-    status = status == ST_OK
-                 ? send_with_space(ctx, json_span_buf(&stripped), config.raw, reply, err)
-                 : status;
-    strbuf_destroy(&stripped);
-    strbuf_destroy(&renewed);
-    strbuf_destroy(&wanted);
-    return status;
+    TRY(edit_object(ctx->body, strlen(ctx->body), &(struct edit){"first_seq", NULL},
+                    is_too_late ? 1 : 0, &wanted, err));
+    TRY(plan_renew_settings(config.raw.text, config.raw.length, wanted.text, wanted.length,
+                            &renewed, err));
+    TRY(promoted_strip(json_span_buf(&renewed), &stripped, err));
+    return send_with_space(ctx, json_span_buf(&stripped), config.raw, reply, err);
 }
 
 /*
@@ -387,11 +356,12 @@ static enum fs_status send_settings(struct step_ctx *ctx, struct api_reply *repl
 static enum fs_status send_owners(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const char *planned = ctx->body;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     enum fs_status status =
         promoted_fit(json_span_text(planned), json_span_buf(&ctx->info.body), &body, err);
-    status = status == ST_OK ? step_send_body(ctx, body.text, reply, err) : status;
+    if (status == ST_OK) {
+        status = step_send_body(ctx, body.text, reply, err);
+    }
     /* By the servers, or by the proof that no message is removed. */
     bool is_answered = status == ST_OK || (status == ST_REFUSED && !reply->is_namesake);
     bool is_refused = reply->outcome == OUTCOME_REFUSED && !reply->is_unsent;
@@ -403,7 +373,6 @@ static enum fs_status send_owners(struct step_ctx *ctx, struct api_reply *reply,
         status = send_settings(ctx, reply, err);
     }
     ctx->body = planned;
-    strbuf_destroy(&body);
     return status;
 }
 
@@ -430,16 +399,15 @@ static enum fs_status promote_across(struct step_ctx *ctx, struct api_reply *rep
         reply->outcome = OUTCOME_OK;
         return ST_OK;
     }
-    enum fs_status status = step_has_planned(ctx, PROMOTED_FALLBACK)
-                                ? send_owners(ctx, reply, err)
-                                : send_settings(ctx, reply, err);
+    TRY(step_has_planned(ctx, PROMOTED_FALLBACK) ? send_owners(ctx, reply, err)
+                                                 : send_settings(ctx, reply, err));
     bool may_be_reserved = noted == ST_AGAIN || noted == ST_TIMEOUT;
-    if (status == ST_OK && reply->code == JS_ERR_SUBJECTS_OVERLAP && may_be_reserved) {
+    if (reply->code == JS_ERR_SUBJECTS_OVERLAP && may_be_reserved) {
         return err_set(err, ST_TIMEOUT,
                        "the stream " PAIR_NOTES " has not released the subjects of %.100s",
                        ctx->step->stream);
     }
-    return status;
+    return ST_OK;
 }
 
 static bool is_unsettled(const struct api_reply *reply)
@@ -473,9 +441,9 @@ enum fs_status step_send_reserving(struct step_ctx *ctx,
          * first. An application may undo it in between, or the run may die, so each turn reads it
          * again. */
         if (!is_fenced) {
-            enum fs_status status = send(ctx, reply, err);
-            if (status != ST_OK || reply->outcome == OUTCOME_REFUSED) {
-                return status;
+            TRY(send(ctx, reply, err));
+            if (reply->outcome == OUTCOME_REFUSED) {
+                return ST_OK;
             }
             if (is_unsettled(reply)) {
                 continue;
@@ -523,18 +491,13 @@ static struct json_span note_drain(const struct step_ctx *ctx, struct json_span 
 static enum fs_status send_corrected(struct step_ctx *ctx, struct json_span config,
                                      struct api_reply *reply, struct err *err)
 {
-    struct strbuf room, noted, closed;
-    strbuf_init(&room, alloc_heap());
-    strbuf_init(&noted, alloc_heap());
-    strbuf_init(&closed, alloc_heap());
+    TEXT_BUF(room);
+    TEXT_BUF(noted);
+    TEXT_BUF(closed);
     struct json_span corrected = step_correct(ctx, step_body(ctx), config, &room);
     corrected = step_close_mirror(ctx, note_drain(ctx, corrected, &noted), &closed);
-    enum fs_status status = room.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : send_with_space(ctx, corrected, config, reply, err);
-    strbuf_destroy(&closed);
-    strbuf_destroy(&noted);
-    strbuf_destroy(&room);
-    return status;
+    TRY(strbuf_check(&room, err));
+    return send_with_space(ctx, corrected, config, reply, err);
 }
 
 static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -547,11 +510,11 @@ static enum fs_status send_promotion(struct step_ctx *ctx, struct api_reply *rep
     if (step_has_planned(ctx, PLAN_INTERIM)) {
         return step_send_fitted(ctx, json_span_buf(&ctx->info.body), reply, err);
     }
-    struct api_reply info = {0};
-    enum fs_status status = config.length > 0 ? ST_OK : step_query_config(ctx, &info, &config, err);
-    status = status == ST_OK ? send_corrected(ctx, config, reply, err) : status;
-    api_reply_end(&info);
-    return status;
+    API_REPLY(info);
+    if (config.length == 0) {
+        TRY(step_query_config(ctx, &info, &config, err));
+    }
+    return send_corrected(ctx, config, reply, err);
 }
 
 /* The servers' refusal names neither the other stream nor the subject. False if none is listed. */
@@ -559,7 +522,7 @@ static bool explain_overlap(struct step_ctx *ctx, struct api_reply *reply)
 {
     for (struct json_list list = json_list(wanted_subjects(ctx), ""); json_list_string(&list);) {
         char subject[STEP_SUBJECT_BYTES], owner[STREAM_NAME_BYTES];
-        struct api_reply names = {0};
+        API_REPLY(names);
         bool is_found = false;
         (void)step_query_owners(ctx, list.item, &names);
         struct json_list owners = json_list(json_span_buf(&names.body), "streams");
@@ -567,7 +530,6 @@ static bool explain_overlap(struct step_ctx *ctx, struct api_reply *reply)
             is_found = json_get_text(owners.item, "", owner, sizeof(owner)) &&
                        !text_equal(owner, ctx->step->stream);
         }
-        api_reply_end(&names);
         if (is_found && json_get_text(list.item, "", subject, sizeof(subject))) {
             (void)snprintf(reply->text, sizeof(reply->text),
                            "%.100s captures %.100s, and subjects must not overlap. If that stream "
@@ -587,12 +549,11 @@ static bool explain_overlap(struct step_ctx *ctx, struct api_reply *reply)
 static enum fs_status settle_overlap(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct wait wait = wait_begin(WAIT_OVERLAP);
-    enum fs_status status = ST_OK;
-    while (status == ST_OK && reply->code == JS_ERR_SUBJECTS_OVERLAP &&
-           !explain_overlap(ctx, reply) && wait_retry(&wait)) {
-        status = send_promotion(ctx, reply, err);
+    while (reply->code == JS_ERR_SUBJECTS_OVERLAP && !explain_overlap(ctx, reply) &&
+           wait_retry(&wait)) {
+        TRY(send_promotion(ctx, reply, err));
     }
-    return status;
+    return ST_OK;
 }
 
 /*
@@ -607,15 +568,12 @@ static void declare_again(struct step_ctx *ctx, const struct stream_config *conf
     if (config->num_replicas > 1 || level == 0 || level >= REPLAYS_LAST_LEVEL) {
         return;
     }
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(body);
     if (plan_read_config(config->raw.text, config->raw.length, &body, NULL) == ST_OK) {
         (void)step_change(ctx, JS_SUBJECT(JS_STREAM_CREATE, ctx->step->stream), body.text, &reply,
                           NULL);
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
 }
 
 /*
@@ -687,41 +645,33 @@ const struct step_ops step_ops_unmirror = PROMOTION_OPS;
 enum fs_status step_keep_config(struct step_ctx *ctx, struct json_span config, struct err *err)
 {
     const char *known = step_value(ctx, STEP_CONFIG);
-    struct strbuf text, restored;
-    strbuf_init(&text, alloc_heap());
-    strbuf_init(&restored, alloc_heap());
+    TEXT_BUF(text);
+    TEXT_BUF(restored);
     config = lifted_restore(config, 0, &restored);
-    enum fs_status status = closed_undo(config, &text, err);
-    strbuf_destroy(&restored);
-    if (status == ST_OK && (known == NULL || strcmp(known, text.text) != 0)) {
-        status = step_keep(ctx, STEP_CONFIG, text.text, err);
+    TRY(closed_undo(config, &text, err));
+    if (known == NULL || strcmp(known, text.text) != 0) {
+        TRY(step_keep(ctx, STEP_CONFIG, text.text, err));
     }
-    strbuf_destroy(&text);
-    return status;
+    return ST_OK;
 }
 
 /* If the plan has no write probe for the stream, rely on the leader's STREAM.INFO. */
 static enum step_check check_unprobed(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
-    enum step_check checked = step_query_stream(ctx, ctx->step->expect, &reply);
-    if (checked == STEP_CHECK_YES) {
-        const struct stream_info info = step_info_of(&reply);
-        checked = info.has_config && !info.config.is_mirror && info.is_led
-                      ? step_report(ctx, STEP_CHECK_YES, PROMOTED_TEXT "; it gets no write probe")
-                      : step_report(ctx, STEP_CHECK_NO, "the stream is a mirror, or has no leader");
-    }
-    api_reply_end(&reply);
-    return checked;
+    API_REPLY(reply);
+    TRY_CHECK(step_query_stream(ctx, ctx->step->expect, &reply));
+    const struct stream_info info = step_info_of(&reply);
+    return info.has_config && !info.config.is_mirror && info.is_led
+               ? step_report(ctx, STEP_CHECK_YES, PROMOTED_TEXT "; it gets no write probe")
+               : step_report(ctx, STEP_CHECK_NO, "the stream is a mirror, or has no leader");
 }
 
 /* True if the first server to reply shows that the probe goes to another account or subject. */
 static bool is_probe_routed(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct account_routes routes = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     account_routes_request(plan_step_key(ctx->step), &body);
     const struct api_request request = {.region = ctx->step->region,
                                         .is_system = true,
@@ -733,20 +683,16 @@ static bool is_probe_routed(struct step_ctx *ctx)
     if (!body.has_failed && api_read(ctx->api, &request, &reply, NULL) == ST_OK) {
         account_routes_read(json_span_buf(&reply.body), &routes);
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
     return account_routes_take(&routes, ctx->step->subject);
 }
 
 /* No server passes a trace on to one before 2.11. */
 static bool has_old_leader(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_found = step_query_stream(ctx, ctx->step->expect, &reply) == STEP_CHECK_YES;
     const struct stream_info info = step_info_of(&reply);
-    bool is_old = is_found && info.has_config && stream_config_api_level(&info.config) == 0;
-    api_reply_end(&reply);
-    return is_old;
+    return is_found && info.has_config && stream_config_api_level(&info.config) == 0;
 }
 
 /* Is there a lasting reason why the probe does not reach a stream that has the subject? */
@@ -764,7 +710,8 @@ static enum step_check check_listed(struct step_ctx *ctx)
     if (checked == STEP_CHECK_NO) {
         step_note(ctx, "the stream does not have its subjects");
     }
-    return checked == STEP_CHECK_YES ? check_unprobed(ctx) : checked;
+    TRY_CHECK(checked);
+    return check_unprobed(ctx);
 }
 
 /* Check with a write probe that the expected stream has the subject. */
@@ -772,14 +719,13 @@ static enum step_check check_owner(struct step_ctx *ctx)
 {
     const struct plan_step *step = ctx->step;
     struct err err = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     char owner[STREAM_NAME_BYTES];
     enum step_check checked = STEP_CHECK_NO;
     if (step->subject == NULL) {
         return check_unprobed(ctx);
     }
     if (api_trace(ctx->api, step->region, step->subject, &reply, &err) != ST_OK) {
-        api_reply_end(&reply);
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
     }
     bool has_owner = json_get_text(json_span_buf(&reply.body), "stream", owner, sizeof(owner));
@@ -794,7 +740,6 @@ static enum step_check check_owner(struct step_ctx *ctx)
         checked = step_check_of(strcmp(owner, step->expect) == 0);
         step_note(ctx, "%s accepts writes", owner);
     }
-    api_reply_end(&reply);
     return checked;
 }
 

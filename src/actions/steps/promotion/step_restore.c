@@ -23,7 +23,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/edit.h"
 #include "step_snapshot.h"
@@ -44,14 +43,13 @@
 
 static enum step_check check_deleted(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     if (checked == STEP_CHECK_YES) {
-        checked = step_report(ctx, STEP_CHECK_NO, "the mirror still exists");
+        return step_report(ctx, STEP_CHECK_NO, "the mirror still exists");
     } else if (checked == STEP_CHECK_NO && reply.code == JS_ERR_NO_STREAM) {
         checked = step_report(ctx, STEP_CHECK_YES, "the mirror is deleted");
     }
-    api_reply_end(&reply);
     return checked;
 }
 
@@ -59,19 +57,18 @@ static enum fs_status execute_delete(struct step_ctx *ctx, struct api_reply *rep
 {
     struct snapshot_note note;
     const char *state = step_value(ctx, "state");
-    struct api_reply info = {0};
+    API_REPLY(info);
     struct json_span config = {0};
     /* The snapshot is about to be the region's only copy, so it is read back from the disk, and the
      * mirror must not have changed since. The config is journaled first: if the run dies after the
      * delete, its resume restores the stream from those two, so it needs this machine's disk. */
-    enum fs_status status = snapshot_find(ctx, &note, err);
-    status = status == ST_OK ? snapshot_verify(&note, err) : status;
-    status = status == ST_OK ? snapshot_compare(ctx, state != NULL ? state : "", err) : status;
-    status = status == ST_OK ? step_query_config(ctx, &info, &config, err) : status;
-    status = status == ST_OK ? step_keep_config(ctx, config, err) : status;
-    api_reply_end(&info);
-    status = status == ST_OK ? step_prove(ctx, reply, err) : status;
-    return status == ST_OK && reply->outcome == OUTCOME_OK ? step_send(ctx, reply, err) : status;
+    TRY(snapshot_find(ctx, &note, err));
+    TRY(snapshot_verify(&note, err));
+    TRY(snapshot_compare(ctx, state != NULL ? state : "", err));
+    TRY(step_query_config(ctx, &info, &config, err));
+    TRY(step_keep_config(ctx, config, err));
+    TRY(step_prove(ctx, reply, err));
+    return reply->outcome == OUTCOME_OK ? step_send(ctx, reply, err) : ST_OK;
 }
 
 /* ---- RESTORE ---- */
@@ -81,80 +78,68 @@ static enum fs_status fill_restore(struct step_ctx *ctx, struct strbuf *out, str
 {
     const char *fresh = step_own_value(ctx, LEFTOVER);
     fresh = fresh != NULL ? fresh : step_value(ctx, STEP_CONFIG);
-    struct strbuf body, config, room;
     /* Use the plan's config if the mirror is not deleted yet, or for a reclaimed stream. */
     if (fresh == NULL || step_has_planned(ctx, PLAN_INTERIM)) {
         return step_fill(ctx, out, err);
     }
-    strbuf_init(&body, alloc_heap());
-    strbuf_init(&config, alloc_heap());
-    strbuf_init(&room, alloc_heap());
-    enum fs_status status = step_fill(ctx, &body, err);
+    TEXT_BUF(body);
+    TEXT_BUF(config);
+    TEXT_BUF(room);
+    TRY(step_fill(ctx, &body, err));
     struct json_span planned = json_get(json_span_buf(&body), "config");
-    if (status == ST_OK && planned.length == 0) {
-        status = err_set(err, ST_INVALID, "the restore has no config");
+    if (planned.length == 0) {
+        return err_set(err, ST_INVALID, "the restore has no config");
     }
-    if (status == ST_OK) {
-        struct json_span own = step_correct(ctx, planned, json_span_text(fresh), &room);
-        status = room.has_failed
-                     ? err_set(err, ST_NO_MEMORY, "out of memory")
-                     : plan_renew(own.text, own.length, planned.text, planned.length, &config, err);
-    }
-    if (status == ST_OK) {
-        const struct edit edit = {"config", config.text};
-        status = edit_object(body.text, body.length, &edit, 1, out, err);
-    }
-    strbuf_destroy(&room);
-    strbuf_destroy(&config);
-    strbuf_destroy(&body);
-    return status;
+    struct json_span own = step_correct(ctx, planned, json_span_text(fresh), &room);
+    TRY(strbuf_check(&room, err));
+    TRY(plan_renew(own.text, own.length, planned.text, planned.length, &config, err));
+    const struct edit edit = {"config", config.text};
+    return edit_object(body.text, body.length, &edit, 1, out, err);
 }
 
 /* Wait for one chunk's ack. A non-empty ack is an error, as text or JSON. */
 static enum fs_status take_answer(struct bulk *bulk, struct err *err)
 {
-    struct nats_event *part = NULL;
-    enum fs_status status = bulk_take(bulk, PART_WAIT_NS, &part, err);
-    if (status == ST_OK && (part->length > 0 || part->status >= 400)) {
+    AUTO_FREE struct nats_event *part = NULL;
+    TRY(bulk_take(bulk, PART_WAIT_NS, &part, err));
+    if (part->length > 0 || part->status >= 400) {
         char text[200];
         (void)text_clean(text, sizeof(text), part->bytes, part->length);
-        status = err_set(err, ST_REFUSED, "the server rejected the snapshot: %s (status %d)", text,
-                         part->status);
+        return err_set(err, ST_REFUSED, "the server rejected the snapshot: %s (status %d)", text,
+                       part->status);
     }
-    free(part);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status send_parts(struct step_ctx *ctx, struct bulk *bulk,
                                  const struct snapshot_note *note, const char *subject,
                                  struct err *err)
 {
-    struct snapshot_file *file = NULL;
+    AUTO(snapshot_file_close_at) struct snapshot_file *file = NULL;
     size_t in_flight = 0;
-    char *room = malloc(SNAPSHOT_READ_BYTES);
-    enum fs_status status = room == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                         : snapshot_file_open(&file, note->path, err);
-    while (status == ST_OK) {
+    AUTO_FREE char *room = malloc(SNAPSHOT_READ_BYTES);
+    if (room == NULL) {
+        return err_no_memory(err);
+    }
+    TRY(snapshot_file_open(&file, note->path, err));
+    for (;;) {
         size_t count = 0;
         size_t most = bulk_most(bulk) < SNAPSHOT_READ_BYTES ? bulk_most(bulk) : SNAPSHOT_READ_BYTES;
-        status = snapshot_file_get(file, room, most, &count, err);
-        if (status != ST_OK || count == 0) {
+        TRY(snapshot_file_get(file, room, most, &count, err));
+        if (count == 0) {
             break;
         }
-        status = bulk_send(bulk, &ctx->right, subject, room, count, err);
+        TRY(bulk_send(bulk, &ctx->right, subject, room, count, err));
         in_flight++;
-        if (status == ST_OK && in_flight == IN_FLIGHT_MOST) {
-            status = take_answer(bulk, err);
+        if (in_flight == IN_FLIGHT_MOST) {
+            TRY(take_answer(bulk, err));
             in_flight--;
         }
     }
-    for (; status == ST_OK && in_flight > 0; in_flight--) {
-        status = take_answer(bulk, err);
+    for (; in_flight > 0; in_flight--) {
+        TRY(take_answer(bulk, err));
     }
-    status = status == ST_OK ? snapshot_file_check(file, note->hash, err) : status;
-    snapshot_file_close(file);
-    free(room);
-    return status;
+    return snapshot_file_check(file, note->hash, err);
 }
 
 /* The subject to send the chunks to. False if the reply names none. */
@@ -175,10 +160,10 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
 {
     const struct plan_step *step = ctx->step;
     char chunk_subject[NATS_SUBJECT_BYTES];
-    struct bulk *bulk = NULL;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status = fill_restore(ctx, &body, err);
+    AUTO(bulk_close_at) struct bulk *bulk = NULL;
+    TEXT_BUF(body);
+    *is_again = false;
+    TRY(fill_restore(ctx, &body, err));
     const struct api_request begin = {.region = step->region,
                                       .subject = step->subject,
                                       .body = body.text,
@@ -186,41 +171,32 @@ static enum fs_status attempt(struct step_ctx *ctx, const struct snapshot_note *
     const struct api_request end = {.region = step->region,
                                     .subject = chunk_subject,
                                     .wait_ns = END_WAIT_NS + note->bytes / BYTES_PER_S * NS_PER_S};
-    *is_again = false;
-    status = status == ST_OK ? bulk_open_writer(ctx->api, step->region, 1, &bulk, err) : status;
-    status = status == ST_OK ? api_change(ctx->api, &ctx->right, &begin, reply, err) : status;
-    strbuf_destroy(&body);
-    if (status != ST_OK || reply->outcome != OUTCOME_OK) {
-        *is_again = status == ST_OK && is_name_taken(reply);
-        bulk_close(bulk);
-        return status;
+    TRY(bulk_open_writer(ctx->api, step->region, 1, &bulk, err));
+    TRY(api_change(ctx->api, &ctx->right, &begin, reply, err));
+    if (reply->outcome != OUTCOME_OK) {
+        *is_again = is_name_taken(reply);
+        return ST_OK;
     }
     ctx->was_sent = true;
-    status =
+    enum fs_status status =
         read_chunk_subject(reply, chunk_subject)
             ? send_parts(ctx, bulk, note, chunk_subject, err)
             : err_set(err, ST_CORRUPT, "the server returned no subject to send the snapshot to");
     *is_again = status == ST_IO || status == ST_TIMEOUT || status == ST_REFUSED;
-    if (status == ST_OK) {
-        status = api_change(ctx->api, &ctx->right, &end, reply, err);
-        *is_again =
-            status == ST_OK && reply->status == NATS_STATUS_NO_RESPONDERS; /* it was dropped */
-    }
-    bulk_close(bulk);
-    return status == ST_OK && reply->outcome == OUTCOME_OK ? step_keep(ctx, CONFIRMED, "true", err)
-                                                           : status;
+    TRY(status);
+    status = api_change(ctx->api, &ctx->right, &end, reply, err);
+    *is_again = status == ST_OK && reply->status == NATS_STATUS_NO_RESPONDERS; /* it was dropped */
+    TRY(status);
+    return reply->outcome == OUTCOME_OK ? step_keep(ctx, CONFIRMED, "true", err) : ST_OK;
 }
 
 /* STREAM.INFO does not show whether a stream was started, so only a confirmed restore counts where
  * the server may have created it early. */
 static enum step_check check_restored(struct step_ctx *ctx)
 {
-    enum step_check checked = step_check_stream(ctx);
+    TRY_CHECK(step_check_stream(ctx));
     const struct stream_info info = step_info_of(&ctx->info);
-    checked = checked == STEP_CHECK_YES ? step_evaluate_info(ctx, info.raw) : checked;
-    if (checked != STEP_CHECK_YES) {
-        return checked;
-    }
+    TRY_CHECK(step_evaluate_info(ctx, info.raw));
     bool may_be_early =
         stream_config_api_level(&info.config) > STAGING_LEVEL && step_is_restored_apart(ctx);
     if (may_be_early && step_own_value(ctx, CONFIRMED) == NULL) {
@@ -232,43 +208,37 @@ static enum step_check check_restored(struct step_ctx *ctx)
 /* True if the name is held only by the leftover of an aborted restore. */
 static bool is_leftover(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     bool has_no_stream = checked == STEP_CHECK_NO && reply.code == JS_ERR_NO_STREAM;
     bool is_unused =
         checked == STEP_CHECK_YES && step_has_subjects(ctx, json_span_buf(&reply.body));
-    api_reply_end(&reply);
     return step_is_restored_apart(ctx) && (has_no_stream || is_unused);
 }
 
 /* An operator may have raised the leftover's limits, taking it for the restored stream. */
 static enum fs_status keep_leftover_config(struct step_ctx *ctx, struct err *err)
 {
-    struct api_reply reply = {0};
-    struct strbuf config;
-    strbuf_init(&config, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(config);
     if (step_query_stream(ctx, ctx->step->stream, &reply) == STEP_CHECK_YES) {
         struct json_span found = step_info_of(&reply).config.raw;
         strbuf_put_bytes(&config, found.text, found.length);
     }
-    enum fs_status status = config.length > 0 && !config.has_failed
-                                ? step_keep(ctx, LEFTOVER, config.text, err)
-                                : ST_OK;
-    strbuf_destroy(&config);
-    api_reply_end(&reply);
-    return status;
+    return config.length > 0 && !config.has_failed ? step_keep(ctx, LEFTOVER, config.text, err)
+                                                   : ST_OK;
 }
 
 /* Delete the leftover to free the name. Anything in it is also in the snapshot. */
 static enum fs_status delete_leftover(struct step_ctx *ctx, const struct snapshot_note *note,
                                       struct api_reply *reply, struct err *err)
 {
-    enum fs_status status = snapshot_verify(note, err);
-    status = status == ST_OK ? keep_leftover_config(ctx, err) : status;
-    status = status == ST_OK ? step_prove(ctx, reply, err) : status;
-    return status == ST_OK && reply->outcome == OUTCOME_OK
+    TRY(snapshot_verify(note, err));
+    TRY(keep_leftover_config(ctx, err));
+    TRY(step_prove(ctx, reply, err));
+    return reply->outcome == OUTCOME_OK
                ? step_change(ctx, JS_SUBJECT(JS_STREAM_DELETE, ctx->step->stream), NULL, reply, err)
-               : status;
+               : ST_OK;
 }
 
 int64_t restore_dropped_ns(int64_t bytes)
@@ -281,13 +251,11 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
 {
     struct snapshot_note note;
     bool is_again = true;
-    enum fs_status status = snapshot_find(ctx, &note, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(snapshot_find(ctx, &note, err));
     int64_t dropped_ns = restore_dropped_ns(note.bytes);
     struct wait wait = wait_begin_for(WAIT_RESTORE, WAIT_RESTORE.limit_ns + dropped_ns);
     int64_t free_ns = clock_mono_ns() + dropped_ns;
+    enum fs_status status = ST_OK;
     while (is_again) {
         is_again = false;
         status = step_prove(ctx, reply, err);
@@ -310,11 +278,12 @@ static enum fs_status execute_restore(struct step_ctx *ctx, struct api_reply *re
             (void)delete_leftover(ctx, &note, reply, NULL);
         }
     }
-    if (status == ST_OK && reply->outcome == OUTCOME_OK) {
+    TRY(status);
+    if (reply->outcome == OUTCOME_OK) {
         drain_mark_origin(ctx);
         restore_await_replicas(ctx);
     }
-    return status;
+    return ST_OK;
 }
 
 const struct step_ops step_ops_delete = {

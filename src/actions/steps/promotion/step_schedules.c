@@ -32,7 +32,6 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
@@ -125,7 +124,7 @@ static enum fs_status read_table(struct arming *arming, struct err *err)
     arming->slices = slices < SLICES_MOST ? (size_t)slices : SLICES_MOST;
     arming->table = schedule_table_new(arming->slices == 1);
     if (arming->table == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     enum fs_status status =
         for_each(arming, arming->info.state.messages > 0 ? arming->slices : 0, read_slice, err);
@@ -139,24 +138,24 @@ static enum fs_status fetch_last(const struct arming *arming, const char *subjec
                                  struct err *err)
 {
     const struct plan_step *step = arming->ctx->step;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     strbuf_reset(storage);
     JSON_PUT(storage, JSON_TEXT("last_by_subj", subject));
     const struct api_request request = {.region = step->region,
                                         .subject = JS_SUBJECT(JS_MSG_GET, step->stream),
                                         .body = storage->text};
-    enum fs_status status = storage->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
+    enum fs_status status = storage->has_failed ? err_no_memory(err)
                                                 : api_read(arming->ctx->api, &request, &reply, err);
     *out = (struct stream_message){0};
-    if (status == ST_OK && reply.outcome != OUTCOME_OK && reply.code != JS_ERR_NO_MESSAGE) {
-        status = err_set(err, ST_TIMEOUT, "cannot read a schedule of %.100s: %.300s", step->stream,
-                         reply.text);
-    } else if (status == ST_OK && reply.outcome == OUTCOME_OK &&
+    TRY(status);
+    if (reply.outcome != OUTCOME_OK && reply.code != JS_ERR_NO_MESSAGE) {
+        return err_set(err, ST_TIMEOUT, "cannot read a schedule of %.100s: %.300s", step->stream,
+                       reply.text);
+    } else if (reply.outcome == OUTCOME_OK &&
                !stored_message_decode(json_span_buf(&reply.body), storage, out)) {
-        status = err_set(err, ST_CORRUPT, "a schedule of %.100s cannot be decoded", step->stream);
+        return err_set(err, ST_CORRUPT, "a schedule of %.100s cannot be decoded", step->stream);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static bool fetch_item(void *context, size_t index)
@@ -182,20 +181,19 @@ static bool purge_stale(void *context, size_t index)
     struct arming *arming = context;
     struct step_ctx *ctx = arming->ctx;
     const struct schedule *schedule = &arming->rows[index];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
-    struct strbuf body;
     /* A client can publish on a subject with a wildcard, which as a filter would match others. */
     if (schedule_stale_before(schedule) == 0 || strpbrk(schedule->subject, "*>") != NULL) {
         return true;
     }
     /* The sequence spares a pending schedule, also one that a client has published since the read.
      * After a crash, the next read finds the stale ones that are left. */
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT("filter", schedule->subject),
              JSON_UINT("seq", schedule_stale_before(schedule)));
     enum fs_status status = body.has_failed
-                                ? err_set(&err, ST_NO_MEMORY, "out of memory")
+                                ? err_no_memory(&err)
                                 : step_change(ctx, JS_SUBJECT(JS_STREAM_PURGE, ctx->step->stream),
                                               body.text, &reply, &err);
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
@@ -204,8 +202,6 @@ static bool purge_stale(void *context, size_t index)
                          reply.text);
     }
     arming->purged += status == ST_OK ? 1 : 0;
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
     return go_on(arming, status, &err);
 }
 
@@ -250,17 +246,16 @@ static enum fs_status publish(struct arming *arming, const struct item *item, co
                               struct err *err)
 {
     char seq[NUMBER_TEXT_BYTES];
-    struct strbuf subject;
     enum fs_status status = ST_OK;
     bool is_firing = stored != item->message.subject;
     number_print_u64(seq, item->message.seq);
     copy_put_header(headers, "Nats-Expected-Last-Subject-Sequence", seq);
     copy_put_header(headers, "Nats-Expected-Last-Subject-Sequence-Subject", item->message.subject);
-    strbuf_init(&subject, alloc_heap());
+    TEXT_BUF(subject);
     if (subject_route(arming->info.config.raw, stored, &subject) != ROUTE_EXACT) {
         note_refusal(arming, "the stream no longer stores a subject of the schedule");
     } else if (subject.has_failed || headers->has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     } else {
         const struct nats_outgoing outgoing = {.subject = subject.text,
                                                .body = content->length > 0 ? content->body : "",
@@ -274,8 +269,8 @@ static enum fs_status publish(struct arming *arming, const struct item *item, co
         arming->pending += status == ST_OK && has_acks ? 1 : 0;
         arming->bytes += content->length;
     }
-    strbuf_destroy(&subject);
-    return status == ST_OK && arming->bytes >= IN_FLIGHT_BYTES ? await_acks(arming, err) : status;
+    TRY(status);
+    return arming->bytes >= IN_FLIGHT_BYTES ? await_acks(arming, err) : ST_OK;
 }
 
 /* Append a message's headers, without those that held only for its first publish. */
@@ -340,24 +335,25 @@ static enum fs_status rearm(struct arming *arming, const struct item *item, stru
 }
 
 /* The gate reserves ST_REFUSED and ST_TIMEOUT, so a failure is returned in the reply. */
-static enum fs_status send_batch(void *context, struct api_reply *reply, struct err *unused)
+static enum fs_status send_batch(void *context, struct api_reply *reply, struct err *)
 {
     struct arming *arming = context;
-    struct strbuf headers;
     struct err err = {0};
     enum fs_status status = ST_OK;
-    (void)unused;
-    strbuf_init(&headers, alloc_heap());
+    TEXT_BUF(headers);
     arming->sent = 0;
     for (size_t i = 0; status == ST_OK && i < arming->item_count; i++) {
         const struct item *item = &arming->items[i];
         if (item->message.subject != NULL && item->message.seq == item->schedule->seq) {
             status = item->has_missed ? make_up(arming, item, &headers, &err) : ST_OK;
-            status = status == ST_OK ? rearm(arming, item, &headers, &err) : status;
+            if (status == ST_OK) {
+                status = rearm(arming, item, &headers, &err);
+            }
         }
     }
-    status = status == ST_OK ? await_acks(arming, &err) : status;
-    strbuf_destroy(&headers);
+    if (status == ST_OK) {
+        status = await_acks(arming, &err);
+    }
     enum outcome failure = status == ST_REFUSED ? OUTCOME_REFUSED : OUTCOME_UNKNOWN;
     reply->outcome = status == ST_OK ? OUTCOME_OK : failure;
     text_copy(reply->text, sizeof(reply->text), err.text);
@@ -367,7 +363,7 @@ static enum fs_status send_batch(void *context, struct api_reply *reply, struct 
 static enum fs_status flush(struct arming *arming, struct err *err)
 {
     struct step_ctx *ctx = arming->ctx;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     if (arming->item_count == 0) {
         return ST_OK;
     }
@@ -383,14 +379,15 @@ static enum fs_status flush(struct arming *arming, struct err *err)
         status = bulk_open_writer(ctx->api, ctx->step->region, ARRAY_COUNT(arming->is_firing),
                                   &arming->writer, err);
     }
-    status = status == ST_OK ? api_pass(&ctx->right, &passing, &reply, err) : status;
+    if (status == ST_OK) {
+        status = api_pass(&ctx->right, &passing, &reply, err);
+    }
     if (status == ST_OK && reply.outcome != OUTCOME_OK) {
         status = err_set(err, reply.outcome == OUTCOME_UNKNOWN ? ST_TIMEOUT : ST_REFUSED,
                          "cannot publish the schedules of %.100s: %.300s", ctx->step->stream,
                          reply.text);
     }
     arming->item_count = 0;
-    api_reply_end(&reply);
     return status;
 }
 
@@ -400,13 +397,13 @@ static enum fs_status flush(struct arming *arming, struct err *err)
  */
 static enum fs_status arm_all(struct arming *arming, struct err *err)
 {
-    size_t *waiting = calloc(arming->row_count + 1, sizeof(*waiting)), count = 0;
-    enum fs_status status = ST_OK;
+    AUTO_FREE size_t *waiting = calloc(arming->row_count + 1, sizeof(*waiting));
+    size_t count = 0;
     int64_t latest_ns = 0;
     if (waiting == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
-    for (size_t i = 0; status == ST_OK && i < arming->row_count; i++) {
+    for (size_t i = 0; i < arming->row_count; i++) {
         const struct schedule *row = &arming->rows[i];
         int64_t left_ns = wide_minus(row->due_ns, now_ns(arming));
         if (!schedule_is_pending(row) || row->rearmed_in == arming->stream_id) {
@@ -418,18 +415,21 @@ static enum fs_status arm_all(struct arming *arming, struct err *err)
             continue;
         }
         arming->items[arming->item_count++].schedule = row;
-        status = arming->item_count == BATCH ? flush(arming, err) : ST_OK;
+        if (arming->item_count == BATCH) {
+            TRY(flush(arming, err));
+        }
     }
-    status = status == ST_OK ? flush(arming, err) : status;
-    if (status == ST_OK && count > 0) {
+    TRY(flush(arming, err));
+    if (count > 0) {
         wait_sleep(wide_minus(latest_ns + FIRING_NS, now_ns(arming)));
     }
-    for (size_t i = 0; status == ST_OK && i < count; i++) {
+    for (size_t i = 0; i < count; i++) {
         arming->items[arming->item_count++].schedule = &arming->rows[waiting[i]];
-        status = arming->item_count == BATCH || i + 1 == count ? flush(arming, err) : ST_OK;
+        if (arming->item_count == BATCH || i + 1 == count) {
+            TRY(flush(arming, err));
+        }
     }
-    free(waiting);
-    return status;
+    return ST_OK;
 }
 
 /* ---- the step ---- */
@@ -438,19 +438,24 @@ static enum fs_status prepare_mirror(struct arming *arming, struct api_reply *re
                                      struct err *err)
 {
     char text[NUMBER_TEXT_BYTES];
-    enum fs_status status = ST_OK;
     if (arming->info.config.is_mirror && arming->info.has_last_ts) {
         number_print_i64(text, arming->info.last_ns);
-        status = step_keep(arming->ctx, SINCE, text, err);
+        TRY(step_keep(arming->ctx, SINCE, text, err));
     }
-    if (status == ST_OK && !arming->info.config.allow_rollup_hdrs &&
-        !arming->info.config.deny_purge) {
-        status = read_table(arming, err);
-        status = status == ST_OK ? for_each(arming, arming->row_count, purge_stale, err) : status;
+    if (!arming->info.config.allow_rollup_hdrs && !arming->info.config.deny_purge) {
+        TRY(read_table(arming, err));
+        TRY(for_each(arming, arming->row_count, purge_stale, err));
     }
     (void)snprintf(reply->text, sizeof(reply->text), "ended or replaced schedules purged: %" PRIu64,
                    (uint64_t)arming->purged);
-    return status;
+    return ST_OK;
+}
+
+static enum fs_status arm_table(struct arming *arming, struct err *err)
+{
+    TRY(read_table(arming, err));
+    TRY(for_each(arming, arming->row_count, purge_stale, err));
+    return arm_all(arming, err);
 }
 
 static enum fs_status arm_stream(struct arming *arming, struct api_reply *reply, struct err *err)
@@ -469,9 +474,7 @@ static enum fs_status arm_stream(struct arming *arming, struct api_reply *reply,
     if (arming->info.has_ts) {
         arming->clock_offset_ns = wide_minus(arming->info.ts_ns, clock_wall_ns());
     }
-    enum fs_status status = read_table(arming, err);
-    status = status == ST_OK ? for_each(arming, arming->row_count, purge_stale, err) : status;
-    status = status == ST_OK ? arm_all(arming, err) : status;
+    enum fs_status status = arm_table(arming, err);
     int length = snprintf(reply->text, sizeof(reply->text),
                           "schedules restarted: %" PRIu64 "; missed firings published: %" PRIu64,
                           arming->armed, arming->made_up);
@@ -489,10 +492,10 @@ static enum fs_status arm_stream(struct arming *arming, struct api_reply *reply,
 static enum fs_status execute_schedules(struct step_ctx *ctx, struct api_reply *reply,
                                         struct err *err)
 {
-    struct arming *arming = calloc(1, sizeof(*arming));
-    struct api_reply described = {0};
+    AUTO_FREE struct arming *arming = calloc(1, sizeof(*arming));
+    API_REPLY(described);
     if (arming == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     for (size_t i = 0; i < BATCH; i++) {
         strbuf_init(&arming->items[i].storage, alloc_heap());
@@ -516,8 +519,6 @@ static enum fs_status execute_schedules(struct step_ctx *ctx, struct api_reply *
     }
     bulk_close(arming->writer);
     schedule_table_free(arming->table);
-    free(arming);
-    api_reply_end(&described);
     return status;
 }
 

@@ -97,20 +97,17 @@ enum fs_status snapshot_find(const struct step_ctx *ctx, struct snapshot_note *o
 
 enum fs_status snapshot_verify(const struct snapshot_note *note, struct err *err)
 {
-    struct snapshot_file *file = NULL;
+    AUTO(snapshot_file_close_at) struct snapshot_file *file = NULL;
     size_t count = 1;
-    char *room = malloc(SNAPSHOT_READ_BYTES);
-    enum fs_status status = room == NULL ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                         : snapshot_file_open(&file, note->path, err);
-    while (status == ST_OK && count > 0) {
-        status = snapshot_file_get(file, room, SNAPSHOT_READ_BYTES, &count, err);
+    AUTO_FREE char *room = malloc(SNAPSHOT_READ_BYTES);
+    if (room == NULL) {
+        return err_no_memory(err);
     }
-    if (status == ST_OK) {
-        status = snapshot_file_check(file, note->hash, err);
+    TRY(snapshot_file_open(&file, note->path, err));
+    while (count > 0) {
+        TRY(snapshot_file_get(file, room, SNAPSHOT_READ_BYTES, &count, err));
     }
-    snapshot_file_close(file);
-    free(room);
-    return status;
+    return snapshot_file_check(file, note->hash, err);
 }
 
 static enum step_check check_snapshot(struct step_ctx *ctx)
@@ -146,11 +143,20 @@ static bool is_next(const struct nats_event *part, uint64_t number)
            length == part->length;
 }
 
+static enum fs_status store_part(struct bulk *bulk, struct snapshot_file *file,
+                                 struct snapshot_content *content, struct nats_event *part,
+                                 struct err *err)
+{
+    TRY(snapshot_file_put(file, part->bytes, part->length, err));
+    TRY(snapshot_content_put(content, part->bytes, part->length, err));
+    return bulk_acknowledge(bulk, part, err);
+}
+
 enum fs_status snapshot_receive(struct bulk *bulk, struct snapshot_file *file, uint64_t *parts,
                                 struct err *err)
 {
     struct snapshot_content *content = snapshot_content_new();
-    enum fs_status status = content == NULL ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    enum fs_status status = content == NULL ? err_no_memory(err) : ST_OK;
     for (bool is_over = false; status == ST_OK && !is_over;) {
         struct nats_event *part = NULL;
         status = bulk_take(bulk, PART_WAIT_NS, &part, err);
@@ -167,14 +173,13 @@ enum fs_status snapshot_receive(struct bulk *bulk, struct snapshot_file *file, u
             status =
                 err_set(err, ST_CORRUPT, "chunk %" PRIu64 " of the snapshot is missing", *parts);
         } else {
-            status = snapshot_file_put(file, part->bytes, part->length, err);
-            status = status == ST_OK ? snapshot_content_put(content, part->bytes, part->length, err)
-                                     : status;
-            status = status == ST_OK ? bulk_acknowledge(bulk, part, err) : status;
+            status = store_part(bulk, file, content, part, err);
         }
         free(part);
     }
-    status = status == ST_OK ? snapshot_content_end(content, err) : status;
+    if (status == ST_OK) {
+        status = snapshot_content_end(content, err);
+    }
     snapshot_content_free(content);
     return status;
 }
@@ -184,22 +189,18 @@ static enum fs_status request_snapshot(const struct step_ctx *ctx, struct bulk *
                                        struct api_reply *reply, struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct strbuf inbox, body;
     char most[NUMBER_TEXT_BYTES];
-    strbuf_init(&inbox, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(inbox);
+    TEXT_BUF(body);
     strbuf_put_json(&inbox, bulk_inbox(bulk));
     number_print_u64(most, bulk_most(bulk));
     const struct plan_value values[] = {{"inbox", inbox.text}, {"chunk", most}};
-    enum fs_status status = plan_fill(ctx->body, values, 2, NULL, 0, &body, err);
+    TRY(plan_fill(ctx->body, values, 2, NULL, 0, &body, err));
     const struct api_request request = {.region = step->region,
                                         .subject = step->subject,
                                         .body = body.text,
                                         .wait_ns = PART_WAIT_NS};
-    status = status == ST_OK ? bulk_request(bulk, &request, reply, err) : status;
-    strbuf_destroy(&inbox);
-    strbuf_destroy(&body);
-    return status;
+    return bulk_request(bulk, &request, reply, err);
 }
 
 /* Copy the reply's state without its lists, which may be long and are never used. */
@@ -218,21 +219,15 @@ static enum fs_status record_snapshot(struct step_ctx *ctx, struct snapshot_file
 {
     char hash[SNAPSHOT_HASH_BYTES];
     char host[SNAPSHOT_WORD_BYTES];
-    struct strbuf note;
     int64_t bytes = 0;
-    enum fs_status status = snapshot_file_keep(file, hash, &bytes, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(snapshot_file_keep(file, hash, &bytes, err));
     find_host(host);
-    strbuf_init(&note, alloc_heap());
+    TEXT_BUF(note);
     JSON_PUT(&note, JSON_TEXT("file", name), JSON_TEXT("host", host), JSON_INT("bytes", bytes),
              JSON_UINT("parts", parts), JSON_TEXT("sha256", hash));
-    status = note.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                             : step_keep(ctx, "state", state, err);
-    status = status == ST_OK ? step_keep(ctx, "snapshot", note.text, err) : status;
-    strbuf_destroy(&note);
-    return status;
+    TRY(strbuf_check(&note, err));
+    TRY(step_keep(ctx, "state", state, err));
+    return step_keep(ctx, "snapshot", note.text, err);
 }
 
 /* After the reply: receive the chunks, recheck the stream's state, and journal the snapshot. */
@@ -241,26 +236,20 @@ static enum fs_status receive_snapshot(struct step_ctx *ctx, struct bulk *bulk,
 {
     char name[SNAPSHOT_FILE_BYTES];
     char path[PATH_MAX];
-    struct snapshot_file *file = NULL;
+    AUTO(snapshot_file_close_at) struct snapshot_file *file = NULL;
     struct stream_state held = {0};
-    struct strbuf state;
     uint64_t parts = 0;
     snapshot_name_file(ctx->step->id, ".tar.s2", name);
     snapshot_place(ctx, name, path);
-    strbuf_init(&state, alloc_heap());
-    enum fs_status status = short_state(reply, &state, err);
-    if (status == ST_OK && !stream_state_read(json_span_buf(&state), &held)) {
-        status = err_set(err, ST_CORRUPT, "the snapshot response has no stream state");
+    TEXT_BUF(state);
+    TRY(short_state(reply, &state, err));
+    if (!stream_state_read(json_span_buf(&state), &held)) {
+        return err_set(err, ST_CORRUPT, "the snapshot response has no stream state");
     }
-    if (status == ST_OK) {
-        status = snapshot_file_make(&file, path, (int64_t)(FREE_SPACE_FACTOR * held.bytes), err);
-    }
-    status = status == ST_OK ? snapshot_receive(bulk, file, &parts, err) : status;
-    status = status == ST_OK ? snapshot_compare(ctx, state.text, err) : status;
-    status = status == ST_OK ? record_snapshot(ctx, file, name, state.text, parts, err) : status;
-    snapshot_file_close(file);
-    strbuf_destroy(&state);
-    return status;
+    TRY(snapshot_file_make(&file, path, (int64_t)(FREE_SPACE_FACTOR * held.bytes), err));
+    TRY(snapshot_receive(bulk, file, &parts, err));
+    TRY(snapshot_compare(ctx, state.text, err));
+    return record_snapshot(ctx, file, name, state.text, parts, err);
 }
 
 /* True if the snapshot has everything that the stream holds now. Messages may have expired since:
@@ -288,35 +277,34 @@ static bool is_saved(struct step_ctx *ctx, const struct stream_info *info,
 
 enum fs_status snapshot_compare(struct step_ctx *ctx, const char *state, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_state then = {0};
-    enum fs_status status = ST_OK;
     enum step_check checked = step_query_stream(ctx, ctx->step->stream, &reply);
     const struct stream_info info = step_info_of(&reply);
     if (checked != STEP_CHECK_YES) {
-        status = err_set(err, step_check_status(checked), "%s: %s", ctx->step->stream, ctx->text);
+        TRY(err_set(err, step_check_status(checked), "%s: %s", ctx->step->stream, ctx->text));
     } else if (!info.config.is_mirror && !info.config.is_fenced) {
-        status = err_set(err, ST_REFUSED, "%s is neither a mirror nor fenced: it accepts writes",
-                         ctx->step->stream);
+        return err_set(err, ST_REFUSED, "%s is neither a mirror nor fenced: it accepts writes",
+                       ctx->step->stream);
     } else if (!info.has_state || !stream_state_read(json_span_text(state), &then)) {
-        status =
-            err_set(err, ST_CORRUPT, "STREAM.INFO returned no state for %s", ctx->step->stream);
+        return err_set(err, ST_CORRUPT, "STREAM.INFO returned no state for %s", ctx->step->stream);
     } else if (!is_saved(ctx, &info, &then)) {
-        status = err_set(err, ST_REFUSED,
-                         "%s has changed since its snapshot (%" PRIu64 " messages up to %" PRIu64
-                         ", then %" PRIu64 " up to %" PRIu64 "): its origin is not dead",
-                         ctx->step->stream, then.messages, then.last_seq, info.state.messages,
-                         info.state.last_seq);
+        return err_set(err, ST_REFUSED,
+                       "%s has changed since its snapshot (%" PRIu64 " messages up to %" PRIu64
+                       ", then %" PRIu64 " up to %" PRIu64 "): its origin is not dead",
+                       ctx->step->stream, then.messages, then.last_seq, info.state.messages,
+                       info.state.last_seq);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status take_snapshot(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct bulk *bulk = NULL;
+    AUTO(bulk_close_at) struct bulk *bulk = NULL;
     enum fs_status status = bulk_open(ctx->api, ctx->step->region, &bulk, err);
-    status = status == ST_OK ? request_snapshot(ctx, bulk, reply, err) : status;
+    if (status == ST_OK) {
+        status = request_snapshot(ctx, bulk, reply, err);
+    }
     bool may_follow = status == ST_OK && reply->outcome != OUTCOME_REFUSED;
     if (status == ST_OK && reply->outcome == OUTCOME_OK) {
         status = receive_snapshot(ctx, bulk, reply, err);
@@ -327,7 +315,6 @@ static enum fs_status take_snapshot(struct step_ctx *ctx, struct api_reply *repl
     if (may_follow) {
         bulk_retire_inbox(bulk);
     }
-    bulk_close(bulk);
     return status;
 }
 

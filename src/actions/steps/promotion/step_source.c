@@ -62,11 +62,8 @@ static uint64_t find_source(const char *text)
 
 uint64_t step_source_of(const char *headers, size_t length)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
-    uint64_t source = nats_secret_decode(&text, headers, length) ? find_source(text.text) : 0;
-    strbuf_destroy(&text);
-    return source;
+    TEXT_BUF(text);
+    return nats_secret_decode(&text, headers, length) ? find_source(text.text) : 0;
 }
 
 struct copied {
@@ -78,7 +75,7 @@ static enum fs_status find_next(struct step_ctx *ctx, uint64_t from, struct copi
                                 struct err *err)
 {
     const struct plan_step *step = ctx->step;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stored_message message;
     enum fs_status status =
         stored_message_query(ctx->api, step->region, step->stream, from, &reply, &message, err);
@@ -86,7 +83,6 @@ static enum fs_status find_next(struct step_ctx *ctx, uint64_t from, struct copi
     if (message.headers != NULL) {
         out->source = step_source_of(message.headers, message.header_bytes);
     }
-    api_reply_end(&reply);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -103,10 +99,7 @@ enum fs_status step_map_floor(struct step_ctx *ctx, uint64_t done, uint64_t *out
     for (uint64_t to = end + 1; from < to;) {
         uint64_t middle = from + (to - from) / 2;
         struct copied message;
-        enum fs_status status = find_next(ctx, middle, &message, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(find_next(ctx, middle, &message, err));
         if (message.seq == 0 || message.seq > end) {
             to = middle;
         } else if (message.source == 0) {

@@ -105,7 +105,7 @@ static void describe_failure(struct step_ctx *ctx, const struct api_reply *reply
 static bool list_folders(struct step_ctx *ctx, struct clearing *clearing)
 {
     char subject[WATCHER_SUBJECT_BYTES], body[48];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = ctx->step->region,
         .is_system = true,
@@ -134,7 +134,6 @@ static bool list_folders(struct step_ctx *ctx, struct clearing *clearing)
     if (!is_listed) {
         describe_failure(ctx, &reply, "list its folders");
     }
-    api_reply_end(&reply);
     return is_listed;
 }
 
@@ -143,7 +142,7 @@ static void prove_folder(void *context, size_t index)
     const struct step_ctx *ctx = context;
     struct folder *folder = &((struct clearing *)ctx->state)->folders[index];
     char holder[STREAM_NAME_BYTES] = "";
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct tail_record record;
     if (folder->state != FOLDER_DUE || json_has(folder->planned, PLAN_FOLDER_UNPROVED)) {
         return;
@@ -160,7 +159,6 @@ static void prove_folder(void *context, size_t index)
         bool is_unanswered = reply.outcome == OUTCOME_UNKNOWN || reply.status >= 500;
         folder->state = is_unanswered ? FOLDER_UNANSWERED : FOLDER_KEPT;
     }
-    api_reply_end(&reply);
 }
 
 static enum step_check check_cleared(struct step_ctx *ctx)
@@ -204,28 +202,24 @@ static enum fs_status store_grant(struct step_ctx *ctx, const char *digest, stru
     struct api *api = api_home(ctx->api);
     struct api_request request = {.region = ctx->step->region,
                                   .subject = JS_STREAM_INFO REPLACED_STREAM};
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status = api_read(api, &request, &reply, err);
-    if (status == ST_OK && reply.outcome == OUTCOME_OK) {
+    API_REPLY(reply);
+    TEXT_BUF(body);
+    TRY(api_read(api, &request, &reply, err));
+    if (reply.outcome == OUTCOME_OK) {
         struct json_span config = step_info_of(&reply).config.raw;
-        status = edit_metadata(config.text, config.length, edits, ARRAY_COUNT(edits), &body, err);
+        TRY(edit_metadata(config.text, config.length, edits, ARRAY_COUNT(edits), &body, err));
         request.subject = JS_STREAM_UPDATE REPLACED_STREAM;
         request.body = body.text;
-        status = status == ST_OK ? api_change(api, &ctx->right, &request, &reply, err) : status;
+        TRY(api_change(api, &ctx->right, &request, &reply, err));
     }
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+    if (reply.outcome != OUTCOME_OK) {
         bool is_lasting = reply.outcome == OUTCOME_REFUSED && reply.status < 500 &&
                           (!reply.is_unsent || reply.is_denied);
-        status =
-            err_set(err, is_lasting ? ST_UNSUPPORTED : ST_TIMEOUT,
+        TRY(err_set(err, is_lasting ? ST_UNSUPPORTED : ST_TIMEOUT,
                     "cannot confirm the deletion in the metadata of " REPLACED_STREAM ": %.300s",
-                    reply.text);
+                    reply.text));
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    return status;
+    return ST_OK;
 }
 
 /* Append a request for the due folders from *at on, as many as fit. False if there is none. */
@@ -260,13 +254,14 @@ static enum fs_status send_request(struct step_ctx *ctx, const struct strbuf *bo
                                         .subject = ctx->step->subject,
                                         .body = body->text,
                                         .wait_ns = REPLY_WAIT_NS};
-    enum fs_status status = !body->has_failed && digest_hex(body->text, body->length, digest)
-                                ? store_grant(ctx, digest, err)
-                                : err_set(err, ST_NO_MEMORY, "out of memory");
-    for (struct wait wait = wait_begin(WAIT_WATCHER_GRANT); status == ST_OK;) {
-        status = api_change(ctx->api, &ctx->right, &request, reply, err);
+    if (body->has_failed || !digest_hex(body->text, body->length, digest)) {
+        return err_no_memory(err);
+    }
+    TRY(store_grant(ctx, digest, err));
+    for (struct wait wait = wait_begin(WAIT_WATCHER_GRANT);;) {
+        TRY(api_change(ctx->api, &ctx->right, &request, reply, err));
         struct json_span refusal = json_span_buf(&reply->body);
-        if (status != ST_OK || !(json_has(refusal, "problem") || reply->is_denied)) {
+        if (!(json_has(refusal, "problem") || reply->is_denied)) {
             break;
         }
         if (!json_has(refusal, "retry") || !wait_retry(&wait)) {
@@ -274,15 +269,14 @@ static enum fs_status send_request(struct step_ctx *ctx, const struct strbuf *bo
             return err_set(err, ST_UNSUPPORTED, "%s", ctx->text);
         }
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status delete_folders(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct clearing *clearing = ctx->state;
-    struct strbuf body;
     enum fs_status status = ST_OK;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     reply->outcome = OUTCOME_OK;
     /* Only folders whose recovery the check has just proved are requested. A run that dies here
      * leaves a grant for that one request, and its resume lists and proves the remaining folders
@@ -292,7 +286,6 @@ static enum fs_status delete_folders(struct step_ctx *ctx, struct api_reply *rep
         status = send_request(ctx, &body, reply, err);
     }
     (void)store_grant(ctx, NULL, NULL); /* if it stays, it covers only what the plan has named */
-    strbuf_destroy(&body);
     if (status == ST_UNSUPPORTED && step_has_planned(ctx, PLAN_OPTIONAL)) {
         text_copy(clearing->refusal, sizeof(clearing->refusal), err->text);
         reply->outcome = OUTCOME_OK;

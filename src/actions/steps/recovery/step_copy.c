@@ -56,13 +56,11 @@ static void append_left_out(struct step_ctx *ctx, uint64_t count, const char *wh
 
 static void append_loss(struct step_ctx *ctx, const struct plan_recovery *recovery)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     plan_recovery_put(recovery, &text);
     if (text.length > 0 && !step_has_planned(ctx, PLAN_CONTINUED)) {
         step_append(ctx, "; BUT %s", text.text);
     }
-    strbuf_destroy(&text);
 }
 
 /* Nothing is left to copy from this step's source. */
@@ -126,15 +124,13 @@ void step_append_conflicts(struct step_ctx *ctx)
     if (!is_in_stream) {
         (void)json_get_text(kept, "path", place, sizeof(place));
     }
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_printf(&text, "; %" PRIu64 " NOT APPENDED because of a conflict with newer writes",
                   state.counts.conflicting);
     STRBUF_PUT(&text, place[0] != '\0' ? ", and kept in " : "", place, ": ");
     copying_put_conflicts(state_of(ctx)->copying, &text);
     size_t length = strlen(ctx->text);
     text_copy(ctx->text + length, sizeof(ctx->text) - length, text.text);
-    strbuf_destroy(&text);
 }
 
 static bool had_two_writers(const struct step_ctx *ctx, const struct copying_state *state)
@@ -204,7 +200,7 @@ static enum fs_status begin_copying(struct step_ctx *ctx, struct err *err)
                                                               .on_status = ctx->on_status,
                                                               .context = ctx->listener});
     }
-    return state_of(ctx)->copying != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
+    return state_of(ctx)->copying != NULL ? ST_OK : err_no_memory(err);
 }
 
 static enum fs_status fetch_folders(struct step_ctx *ctx, struct err *err)
@@ -219,8 +215,8 @@ static enum fs_status fetch_folders(struct step_ctx *ctx, struct err *err)
                                                  .is_stopping = ctx->is_stopping,
                                                  .on_status = ctx->on_status,
                                                  .context = ctx->listener};
-    enum fs_status status = import_fetch(&state_of(ctx)->spool, &options, err);
-    return status == ST_OK ? begin_copying(ctx, err) : status;
+    TRY(import_fetch(&state_of(ctx)->spool, &options, err));
+    return begin_copying(ctx, err);
 }
 
 static bool reads_tail_mirror(const struct step_ctx *ctx)
@@ -309,7 +305,8 @@ static enum fs_status purge_old_names(struct step_ctx *ctx, const struct copying
     const struct object_store store = {ctx->api, is_far ? step->expect_region : step->region,
                                        step->expect, origin + strlen(OBJECT_STORE_PREFIX)};
     uint64_t replicated = is_far ? state->boundary.seq : step_planned_u64(ctx, PLAN_SUCCESSOR_SEQ);
-    struct object_metadata metadata = {.live_seq = delivers(ctx) ? 0 : replicated + 1};
+    AUTO(object_metadata_end) struct object_metadata metadata = {
+        .live_seq = delivers(ctx) ? 0 : replicated + 1};
     uint64_t purged = 0;
     enum fs_status status =
         object_purge_old_names(&store, &ctx->right, &metadata, most, &purged, err);
@@ -321,7 +318,6 @@ static enum fs_status purge_old_names(struct step_ctx *ctx, const struct copying
     }
     *found = metadata.old_count + purged;
     state_of(ctx)->has_purged_names = status == ST_OK && most > 0;
-    object_metadata_end(&metadata);
     return status;
 }
 
@@ -348,19 +344,18 @@ static const char *find_unfinished(struct step_ctx *ctx, const struct copying_st
 static enum fs_status keep_result(struct step_ctx *ctx, const struct copying_state *state,
                                   struct err *err)
 {
-    enum fs_status status = ST_OK;
     if (plan_recovery_is_short(&state->recovery) && step_own_value(ctx, STEP_UNRECOVERED) == NULL &&
         !step_has_planned(ctx, PLAN_CONTINUED)) {
-        status = step_keep(ctx, STEP_UNRECOVERED, "true", err);
+        TRY(step_keep(ctx, STEP_UNRECOVERED, "true", err));
     }
-    if (status == ST_OK && state->has_record && step_own_value(ctx, PLAN_TAIL_RECORD) == NULL &&
+    if (state->has_record && step_own_value(ctx, PLAN_TAIL_RECORD) == NULL &&
         step_has_planned(ctx, PLAN_SAVES_REFUSED)) {
         struct strbuf text;
         strbuf_init(&text, alloc_heap());
         tail_record_put(&state->record, &text);
-        status = step_keep_built(ctx, PLAN_TAIL_RECORD, &text, err);
+        TRY(step_keep_built(ctx, PLAN_TAIL_RECORD, &text, err));
     }
-    return status;
+    return ST_OK;
 }
 
 /* The first tally stays: a process that checks the step again has copied nothing itself. */
@@ -379,13 +374,11 @@ static enum fs_status keep_tally(struct step_ctx *ctx, const struct copying_stat
 /* True if a later run has reconciled and replaced the tail mirror, so nothing is left to copy. */
 static bool is_tail_renewed(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span config = {0};
-    bool is_so = reads_tail_mirror(ctx) && state_of(ctx)->copying == NULL &&
-                 step_query_config(ctx, &reply, &config, NULL) == ST_OK &&
-                 stream_config_of(config).has_sources && !tail_mirror_is_held(config, NULL);
-    api_reply_end(&reply);
-    return is_so;
+    return reads_tail_mirror(ctx) && state_of(ctx)->copying == NULL &&
+           step_query_config(ctx, &reply, &config, NULL) == ST_OK &&
+           stream_config_of(config).has_sources && !tail_mirror_is_held(config, NULL);
 }
 
 static enum step_check check_copied(struct step_ctx *ctx)
@@ -400,7 +393,9 @@ static enum step_check check_copied(struct step_ctx *ctx)
         return step_report(ctx, STEP_CHECK_NO, "the messages are with the watchers");
     }
     enum fs_status status = begin_copying(ctx, &err);
-    status = status == ST_OK ? copying_compare(state_of(ctx)->copying, &err) : status;
+    if (status == ST_OK) {
+        status = copying_compare(state_of(ctx)->copying, &err);
+    }
     if (state_of(ctx)->copying != NULL) {
         copying_state(state_of(ctx)->copying, &state);
         /* The successor keeps growing, so reads are progress only in an unfinished compare. */
@@ -429,7 +424,9 @@ static enum step_check check_copied(struct step_ctx *ctx)
         status = step_keep_drained(ctx, &state.held, state.successor_last, &err);
         has_gap = status == ST_OK && !reads_tail_mirror(ctx) && append_history_gap(ctx);
     }
-    status = status == ST_OK ? keep_tally(ctx, &state, has_gap, &err) : status;
+    if (status == ST_OK) {
+        status = keep_tally(ctx, &state, has_gap, &err);
+    }
     if (status != ST_OK) {
         bool is_answer = status == ST_REFUSED || status == ST_NOT_FOUND;
         return step_report(ctx, is_answer ? STEP_CHECK_NO : STEP_CHECK_NO_RESPONSE, "%s", err.text);
@@ -443,13 +440,11 @@ static enum step_check check_copied(struct step_ctx *ctx)
 
 static bool note_progress(struct step_ctx *ctx, const struct queue_progress *progress)
 {
-    struct strbuf note;
-    strbuf_init(&note, alloc_heap());
+    TEXT_BUF(note);
     queue_progress_put(progress, &note);
     struct pair_change change = {
         .stream = ctx->step->expect, .kind = NOTE_COPIED, .note = note.text};
     pair_store_change(ctx->api, &ctx->right, ctx->step->expect_region, &change, 1);
-    strbuf_destroy(&note);
     return change.status == ST_OK;
 }
 
@@ -459,38 +454,32 @@ static enum fs_status store_record(struct step_ctx *ctx, const struct copying_st
 {
     char mirror[STREAM_NAME_BYTES] = "";
     struct stream_info info;
-    struct api_reply reply = {0};
-    struct strbuf body;
+    API_REPLY(reply);
     if (state->is_progress_stale && note_progress(ctx, &state->progress)) {
         return ST_OK;
     }
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     if (state->is_progress_stale) {
         text_copy(mirror, sizeof(mirror), ctx->step->stream);
     } else {
         (void)step_planned_text(ctx, PLAN_RECORDED_IN, mirror, sizeof(mirror));
     }
-    enum fs_status status = ST_OK;
     if (step_query_info(ctx, mirror, &reply, &info) != STEP_CHECK_YES) {
-        status =
-            err_set(err, ST_TIMEOUT, "cannot read the config of %.100s: %.300s", mirror, ctx->text);
+        return err_set(err, ST_TIMEOUT, "cannot read the config of %.100s: %.300s", mirror,
+                       ctx->text);
     } else if (state->is_progress_stale) {
-        status = queue_progress_store(&state->progress, info.config.raw, &body, err);
+        TRY(queue_progress_store(&state->progress, info.config.raw, &body, err));
     } else {
-        status = tail_record_store(&state->record, info.config.raw, &body, err);
+        TRY(tail_record_store(&state->record, info.config.raw, &body, err));
     }
-    if (status == ST_OK) {
-        status = step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, mirror), body.text, &reply, err);
-    }
-    if (status == ST_OK && reply.outcome != OUTCOME_OK) {
+    TRY(step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, mirror), body.text, &reply, err));
+    if (reply.outcome != OUTCOME_OK) {
         bool is_lasting = reply.outcome == OUTCOME_REFUSED && reply.code != JS_ERR_NO_META_LEADER;
-        status =
-            err_set(err, is_lasting ? ST_REFUSED : ST_TIMEOUT,
-                    "cannot record the copy in the metadata of %.100s: %.300s", mirror, reply.text);
+        TRY(err_set(err, is_lasting ? ST_REFUSED : ST_TIMEOUT,
+                    "cannot record the copy in the metadata of %.100s: %.300s", mirror,
+                    reply.text));
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
-    return status;
+    return ST_OK;
 }
 
 /* A later comparison looks for copies only from the recorded sequence on, so that is stored first. */
@@ -512,7 +501,9 @@ static enum fs_status copy_missing(struct step_ctx *ctx, struct copying_state *n
         before = *now;
         status = state_of(ctx)->is_compared ? ST_OK : copying_compare(state_of(ctx)->copying, err);
         state_of(ctx)->is_compared = false;
-        status = status == ST_OK ? open_record(ctx, err) : status;
+        if (status == ST_OK) {
+            status = open_record(ctx, err);
+        }
         if (status == ST_OK) {
             status = copying_send(state_of(ctx)->copying, &ctx->right, err);
         }
@@ -521,23 +512,23 @@ static enum fs_status copy_missing(struct step_ctx *ctx, struct copying_state *n
     } while (status == ST_OK && now->counts.missing > 0 &&
              now->copied + now->renamed + now->overtaken >
                  before.copied + before.renamed + before.overtaken);
-    if (status == ST_OK &&
-        now->counts.missing > 0) { /* they may have expired meanwhile, so compare from scratch */
+    TRY(status);
+    if (now->counts.missing > 0) { /* they may have expired meanwhile, so compare from scratch */
         copying_forget(state_of(ctx)->copying);
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status step_copy_all(struct step_ctx *ctx, struct err *err)
 {
     struct copying_state state = {0};
-    enum fs_status status = begin_copying(ctx, err);
-    status = status == ST_OK ? copy_missing(ctx, &state, err) : status;
-    return status == ST_OK && state.counts.missing > 0
+    TRY(begin_copying(ctx, err));
+    TRY(copy_missing(ctx, &state, err));
+    return state.counts.missing > 0
                ? err_set(err, ST_TIMEOUT, "%" PRIu64 " %s not in %.255s yet", state.counts.missing,
                          state.counts.missing == 1 ? "message is" : "messages are",
                          ctx->step->expect)
-               : status;
+               : ST_OK;
 }
 
 enum fs_status step_empty_tail(struct step_ctx *ctx, const char *tail, uint64_t last_seq,
@@ -594,6 +585,15 @@ static enum fs_status accept_conflicts(struct step_ctx *ctx, const struct copyin
     return status;
 }
 
+static enum fs_status export_rest(struct step_ctx *ctx, char path[PATH_MAX],
+                                  char hash[SNAPSHOT_HASH_BYTES], struct snapshot_file **file,
+                                  uint64_t *messages, int64_t *bytes, struct err *err)
+{
+    TRY(snapshot_file_make(file, path, 0, err));
+    TRY(tail_export(ctx->api, step_to_read(ctx), put_line, *file, messages, err));
+    return snapshot_file_keep(*file, hash, bytes, err);
+}
+
 /* Write the messages that the successor still lacks to the run's folder, as `reconcile --export` does,
  * and those of an origin that is deleted also to the servers. */
 static enum fs_status save_rest(struct step_ctx *ctx, const struct copying_state *state,
@@ -607,24 +607,21 @@ static enum fs_status save_rest(struct step_ctx *ctx, const struct copying_state
     *err = (struct err){0};
     snapshot_name_file(ctx->step->id, ".jsonl", name);
     snapshot_place(ctx, name, path);
-    enum fs_status status = snapshot_file_make(&file, path, 0, err);
-    status = status == ST_OK
-                 ? tail_export(ctx->api, step_to_read(ctx), put_line, file, &messages, err)
-                 : status;
-    status = status == ST_OK ? snapshot_file_keep(file, hash, &bytes, err) : status;
+    enum fs_status status = export_rest(ctx, path, hash, &file, &messages, &bytes, err);
     snapshot_file_close(file);
     struct err why = {0};
     copy->is_kept = status == ST_OK &&
                     (step_has_planned(ctx, PLAN_RECORDED_IN) || ctx->step->kind == DO_ERASE) &&
                     refused_stream_save(copy->copying, &ctx->right, (uint64_t)bytes, &why) == ST_OK;
-    if (status == ST_OK && state->counts.unkept > 0) {
-        status = accept_conflicts(ctx, state, path, &why, err);
+    TRY(status);
+    if (state->counts.unkept > 0) {
+        TRY(accept_conflicts(ctx, state, path, &why, err));
     }
-    if (status == ST_OK && state->counts.missing > 0) {
+    if (state->counts.missing > 0) {
         status = copy->is_kept ? record_keeper(ctx, err) : ST_OK;
-        status = status == ST_OK
-                     ? record_saved(ctx, path, messages, copy->is_kept ? "" : why.text, err)
-                     : status;
+        if (status == ST_OK) {
+            status = record_saved(ctx, path, messages, copy->is_kept ? "" : why.text, err);
+        }
         copy->has_saved_refused = status == ST_OK;
     }
     return status;
@@ -653,7 +650,9 @@ static enum fs_status copy_and_record(struct step_ctx *ctx, struct copying_state
         status = err_set(err, status, "%.250s; the remaining messages stay in %.100s", cause.text,
                          is_in_folders ? "the set-aside folders" : ctx->step->stream);
     }
-    status = status == ST_OK && !is_refused ? step_save_conflicts(ctx, err) : status;
+    if (status == ST_OK && !is_refused) {
+        status = step_save_conflicts(ctx, err);
+    }
     if (status == ST_OK && state_of(ctx)->is_kept) {
         state->record = state->goal; /* the source has nothing else to give */
         state->is_record_stale = state->has_holder && state->has_record;
@@ -661,7 +660,8 @@ static enum fs_status copy_and_record(struct step_ctx *ctx, struct copying_state
     if (needs_record(state) && (status == ST_OK || state->copied > 0)) {
         /* Also after a failure, so that a queue does not get the same jobs again. */
         enum fs_status stored = store_record(ctx, state, status == ST_OK ? err : NULL);
-        status = status == ST_OK ? stored : status;
+        TRY(status);
+        TRY(stored);
     }
     return status;
 }
@@ -674,7 +674,9 @@ static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, s
 {
     struct copying_state state = {0};
     enum fs_status status = awaits_fetch(ctx) ? fetch_folders(ctx, err) : ST_OK;
-    status = status == ST_OK ? copy_and_record(ctx, &state, err) : status;
+    if (status == ST_OK) {
+        status = copy_and_record(ctx, &state, err);
+    }
     struct wait wait = wait_begin(WAIT_TAIL_SETTLED);
     while (status == ST_OK && !is_settled(ctx, &state) && wait_retry(&wait)) {
         status = copy_and_record(ctx, &state, err);
@@ -687,14 +689,14 @@ static enum fs_status copy_tail(struct step_ctx *ctx, struct api_reply *reply, s
      * sequence that was compared. It cannot be left out, because a work queue cannot show later
      * that it got the copies. A run that dies before it compares again. */
     if (deletes_refused(ctx, &state)) {
-        status = refused_stream_delete(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream,
-                                       reply, err);
+        TRY(refused_stream_delete(ctx->api, &ctx->right, ctx->step->region, ctx->step->stream,
+                                  reply, err));
     } else if (purges_tail(ctx, &state)) {
-        status = step_empty_tail(ctx, ctx->step->stream, state.held.last_seq, reply, err);
+        TRY(step_empty_tail(ctx, ctx->step->stream, state.held.last_seq, reply, err));
     }
     /* This comes last, because a comparison with the tail mirror would miss the purged copies. */
     size_t names = 0;
-    return status == ST_OK ? purge_old_names(ctx, &state, SIZE_MAX, &names, err) : status;
+    return purge_old_names(ctx, &state, SIZE_MAX, &names, err);
 }
 
 void step_end_copying(struct step_ctx *ctx)

@@ -38,7 +38,9 @@ static enum fs_status query_record(struct step_ctx *ctx, struct api_reply *reply
     const struct api_request request = {.region = ctx->step->region,
                                         .subject = JS_STREAM_INFO REPLACED_STREAM};
     enum fs_status status = api_read(api_home(ctx->api), &request, reply, err);
-    status = status == ST_OK ? check_reply(reply, err) : status;
+    if (status == ST_OK) {
+        status = check_reply(reply, err);
+    }
     if (status != ST_OK || !removed_server_find(step_info_of(reply).config.raw, record)) {
         record[0] = '\0';
     }
@@ -49,31 +51,25 @@ static enum fs_status query_record(struct step_ctx *ctx, struct api_reply *reply
 static enum fs_status store_record(struct step_ctx *ctx, const char *record, struct err *err)
 {
     char stored[REMOVED_RECORD_BYTES];
-    struct api_reply info = {0}, reply = {0};
-    struct strbuf value, body;
-    strbuf_init(&value, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(info);
+    API_REPLY(reply);
+    TEXT_BUF(value);
+    TEXT_BUF(body);
     strbuf_put_json(&value, record);
     const struct edit edits[] = {{"_nats.ver", NULL},
                                  {"_nats.level", NULL},
                                  {REMOVED_KEY, record[0] != '\0' ? value.text : NULL}};
-    enum fs_status status = query_record(ctx, &info, stored, err);
-    if (status == ST_OK && strcmp(stored, record) != 0) {
+    TRY(query_record(ctx, &info, stored, err));
+    if (strcmp(stored, record) != 0) {
         struct json_span config = step_info_of(&info).config.raw;
-        status = edit_metadata(config.text, config.length, edits, 3, &body, err);
+        TRY(edit_metadata(config.text, config.length, edits, 3, &body, err));
         const struct api_request request = {.region = ctx->step->region,
                                             .subject = JS_STREAM_UPDATE REPLACED_STREAM,
                                             .body = body.text};
-        status = status == ST_OK
-                     ? api_change(api_home(ctx->api), &ctx->right, &request, &reply, err)
-                     : status;
-        status = status == ST_OK ? check_reply(&reply, err) : status;
+        TRY(api_change(api_home(ctx->api), &ctx->right, &request, &reply, err));
+        TRY(check_reply(&reply, err));
     }
-    api_reply_end(&reply);
-    api_reply_end(&info);
-    strbuf_destroy(&body);
-    strbuf_destroy(&value);
-    return status;
+    return ST_OK;
 }
 
 /* ---- the meta leader's view ---- */
@@ -123,10 +119,9 @@ static bool query_members(struct step_ctx *ctx, struct api_reply *reply, struct 
 
 static enum step_check check_majority(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct members members;
     bool has_leader = query_members(ctx, &reply, &members);
-    api_reply_end(&reply);
     if (!has_leader) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "no meta leader reports its peers");
     }
@@ -141,10 +136,8 @@ static enum fs_status flag_offline(struct step_ctx *ctx, const struct api_reply 
                                    struct err *err)
 {
     struct json_span meta = json_get(json_span_buf(&leader->body), "data.meta_cluster");
-    struct api_reply reply = {0};
-    enum fs_status status = ST_OK;
-    for (struct json_list peers = json_list(meta, "replicas");
-         status == ST_OK && json_list_object(&peers);) {
+    API_REPLY(reply);
+    for (struct json_list peers = json_list(meta, "replicas"); json_list_object(&peers);) {
         const struct api_request request = {
             .region = ctx->step->region,
             .is_system = true,
@@ -152,11 +145,10 @@ static enum fs_status flag_offline(struct step_ctx *ctx, const struct api_reply 
             .subject = SYS_SERVER_EVENT "FARSHORE.SHUTDOWN",
             .body = JSON_BODY(JSON_SPAN("name", json_get(peers.item, "name")))};
         if (!step_is_peer_alive(peers.item) && !json_is_true(peers.item, "offline")) {
-            status = api_change(ctx->api, &ctx->right, &request, &reply, err);
+            TRY(api_change(ctx->api, &ctx->right, &request, &reply, err));
         }
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 /* ST_OK if the leader shows that the removal is safe, apart from the flags, and gives a majority. */
@@ -199,40 +191,35 @@ static enum fs_status record_removal(struct step_ctx *ctx, struct err *err)
  */
 enum fs_status step_flag_dead_servers(struct step_ctx *ctx, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct members members;
-    enum fs_status status = ST_OK;
-    for (struct wait wait = wait_begin(WAIT_FLAGGED_OFFLINE); status == ST_OK;) {
-        status = prove_removable(ctx, &reply, &members, err);
-        if (status != ST_OK || members.unflagged == 0) {
+    for (struct wait wait = wait_begin(WAIT_FLAGGED_OFFLINE);;) {
+        TRY(prove_removable(ctx, &reply, &members, err));
+        if (members.unflagged == 0) {
             break;
         }
-        status = flag_offline(ctx, &reply, err);
-        if (status == ST_OK && !wait_retry(&wait)) {
-            status = err_set(err, ST_REFUSED, "the dead servers could not be flagged offline");
+        TRY(flag_offline(ctx, &reply, err));
+        if (!wait_retry(&wait)) {
+            return err_set(err, ST_REFUSED, "the dead servers could not be flagged offline");
         }
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status prepare_removal(struct step_ctx *ctx, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct members members;
-    enum fs_status status = prove_removable(ctx, &reply, &members, err);
+    TRY(prove_removable(ctx, &reply, &members, err));
     /* The gates' record is in the same metadata, so it must not be written at the same time. */
-    if (status == ST_OK && ctx->record_replaced != NULL) {
-        status = ctx->record_replaced(ctx->executor, err);
+    if (ctx->record_replaced != NULL) {
+        TRY(ctx->record_replaced(ctx->executor, err));
     }
-    if (status == ST_OK) {
-        /* The record precedes the removal, so that every process keeps expecting the server. If the
+    /* The record precedes the removal, so that every process keeps expecting the server. If the
          * run dies in between, REJOIN finds the server still a member, and only clears the
          * record. */
-        status = record_removal(ctx, err);
-    }
-    api_reply_end(&reply);
-    return status == ST_OK ? step_flag_dead_servers(ctx, err) : status;
+    TRY(record_removal(ctx, err));
+    return step_flag_dead_servers(ctx, err);
 }
 
 static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -243,7 +230,8 @@ static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply,
      * the request finds the goal met, and no second server is removed. */
     enum fs_status status = prepare_removal(ctx, err);
     const char *body = JSON_BODY(JSON_TEXT("peer", ctx->step->expect), JSON_TEXT("peer_id", id));
-    return status == ST_OK ? step_send_body(ctx, body, reply, err) : status;
+    TRY(status);
+    return step_send_body(ctx, body, reply, err);
 }
 
 const struct step_ops step_ops_remove_peer_for_quorum = {
@@ -262,7 +250,7 @@ static int64_t count_joined(struct step_ctx *ctx, struct json_span meta, const c
                                         .is_gathered = true,
                                         .subject = SYS_PING_JSZ,
                                         .wait_ns = GATHER_NS};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     char name[STREAM_NAME_BYTES];
     int64_t joined = 0;
     bool is_read = api_read(ctx->api, &request, &reply, NULL) == ST_OK;
@@ -273,28 +261,24 @@ static int64_t count_joined(struct step_ctx *ctx, struct json_span meta, const c
             joined += read_members(meta, name).is_listed ? 1 : 0;
         }
     }
-    api_reply_end(&reply);
     return joined;
 }
 
 /* A new server that has replaced the removed one counts too. */
 static bool has_rejoined(struct step_ctx *ctx, const struct removed_server *removed)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span meta = step_query_meta(ctx, &reply);
-    bool has_it = meta.length > 0 && (read_members(meta, removed->server).is_listed ||
-                                      count_joined(ctx, meta, removed->region) >= removed->members);
-    api_reply_end(&reply);
-    return has_it;
+    return meta.length > 0 && (read_members(meta, removed->server).is_listed ||
+                               count_joined(ctx, meta, removed->region) >= removed->members);
 }
 
 static enum step_check check_forgotten(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     char record[REMOVED_RECORD_BYTES];
     struct err err = {0};
     enum fs_status status = query_record(ctx, &reply, record, &err);
-    api_reply_end(&reply);
     if (status != ST_OK) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
     }
@@ -324,8 +308,9 @@ static enum fs_status rejoin(struct step_ctx *ctx, struct api_reply *reply, stru
                            removed.server);
         }
     }
-    status = status == ST_OK ? store_record(ctx, "", err) : status;
-    return status == ST_OK ? step_done(reply, "no server is awaited any more") : status;
+    TRY(status);
+    TRY(store_record(ctx, "", err));
+    return step_done(reply, "no server is awaited any more");
 }
 
 const struct step_ops step_ops_rejoin = {

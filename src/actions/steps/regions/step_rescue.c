@@ -85,7 +85,7 @@ static bool query_leader(struct step_ctx *ctx, int64_t wait_ns, struct api_reply
 
 bool step_query_meta_leader(struct step_ctx *ctx, struct meta_leader *out)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_there = query_leader(ctx, GATHER_NS, &reply);
     struct json_span answer = json_span_buf(&reply.body);
     if (is_there) {
@@ -93,7 +93,6 @@ bool step_query_meta_leader(struct step_ctx *ctx, struct meta_leader *out)
         (void)json_get_text(answer, "server.name", out->name, sizeof(out->name));
         (void)json_get_text(answer, "server.cluster", out->cluster, sizeof(out->cluster));
     }
-    api_reply_end(&reply);
     return is_there;
 }
 
@@ -119,7 +118,7 @@ static bool are_all_leaderless(const struct step_ctx *ctx, const struct api_repl
 static enum step_check check_quorum(struct step_ctx *ctx)
 {
     struct err err = {0};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct meta_leader leader;
     const struct api_request request = {.region = ctx->step->region,
                                         .is_system = true,
@@ -138,7 +137,6 @@ static enum step_check check_quorum(struct step_ctx *ctx)
     } else {
         checked = step_report(ctx, STEP_CHECK_NO, "the meta group has no leader with a quorum");
     }
-    api_reply_end(&reply);
     return checked;
 }
 
@@ -156,13 +154,12 @@ static bool await_election(struct step_ctx *ctx)
 static void repeat_until_elected(struct step_ctx *ctx, const struct api_request *request,
                                  struct wait *wait)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum fs_status status = ST_OK;
     while (status == ST_OK && !await_election(ctx) && !wait_is_over(wait) &&
            !step_is_stopping(ctx)) {
         status = api_change(ctx->api, &ctx->right, request, &reply, NULL);
     }
-    api_reply_end(&reply);
 }
 
 static enum fs_status execute_rescue(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
@@ -175,13 +172,13 @@ static enum fs_status execute_rescue(struct step_ctx *ctx, struct api_reply *rep
                                         .wait_ns = GATHER_NS,
                                         .reply_count = count_survivors(ctx)};
     for (struct wait wait = wait_begin(WAIT_RESCUE);; (void)wait_pause(&wait)) {
-        enum fs_status status = api_change(ctx->api, &ctx->right, &request, reply, err);
-        if (status == ST_OK && reply->outcome == OUTCOME_OK) {
+        TRY(api_change(ctx->api, &ctx->right, &request, reply, err));
+        if (reply->outcome == OUTCOME_OK) {
             repeat_until_elected(ctx, &request, &wait);
             return ST_OK;
         }
-        if (status != ST_OK || reply->is_unsent || wait_is_over(&wait)) {
-            return status;
+        if (reply->is_unsent || wait_is_over(&wait)) {
+            return ST_OK;
         }
         if (check_quorum(ctx) == STEP_CHECK_YES) { /* recovered without a rescue */
             reply->outcome = OUTCOME_OK;
@@ -223,15 +220,12 @@ int64_t step_note_rescue(struct step_ctx *ctx)
 
 int64_t step_rescue_again(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    API_REPLY(reply);
+    TEXT_BUF(body);
     if (step_fill(ctx, &body, NULL) == ST_OK) {
         ctx->body = body.text;
         (void)execute_rescue(ctx, &reply, NULL);
-        api_reply_end(&reply);
     }
-    strbuf_destroy(&body);
     return clock_mono_ns();
 }
 
@@ -244,7 +238,7 @@ struct step_offline {
 static enum step_check check_offline(struct step_ctx *ctx)
 {
     struct step_offline *state = ctx->state;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const char *server = ctx->step->expect;
     enum step_check checked = STEP_CHECK_NO_RESPONSE;
     bool has_leader = query_leader(ctx, API_WAIT_NS, &reply);
@@ -262,7 +256,6 @@ static enum step_check check_offline(struct step_ctx *ctx)
                                   peer.is_offline ? "is flagged offline" : unflagged);
         }
     }
-    api_reply_end(&reply);
     return checked;
 }
 

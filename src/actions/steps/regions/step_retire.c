@@ -9,7 +9,6 @@
 #include "actions/steps/step.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/util/json_lines.h"
 
@@ -45,7 +44,7 @@ static void take_listed(void *context, const struct listed_config *row)
 bool step_is_on_a_server(struct step_ctx *ctx, int64_t wait_ns, int64_t *servers)
 {
     struct listing listing = {.step = ctx->step};
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     int64_t count = 0;
     bool is_read = step_query_servers(ctx, NULL, wait_ns, &reply);
     for (struct json_lines lines = json_lines(json_span_buf(&reply.body));
@@ -54,7 +53,6 @@ bool step_is_on_a_server(struct step_ctx *ctx, int64_t wait_ns, int64_t *servers
         count += json_has(data, "meta_cluster") ? 1 : 0;
         listed_configs(data.text, data.length, take_listed, &listing);
     }
-    api_reply_end(&reply);
     if (servers != NULL) {
         *servers = count;
     }
@@ -64,14 +62,13 @@ bool step_is_on_a_server(struct step_ctx *ctx, int64_t wait_ns, int64_t *servers
 /* ST_OK if every peer that the leader is in contact with has answered, and none has the stream. */
 static enum fs_status prove_dead(struct step_ctx *ctx, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span meta = step_query_meta(ctx, &reply);
     int64_t alive = 1;
     for (struct json_list peers = json_list(meta, "replicas"); json_list_object(&peers);) {
         alive += step_is_peer_alive(peers.item) ? 1 : 0;
     }
     bool has_quorum = meta.length > 0 && 2 * (uint64_t)alive > json_u64(meta, "cluster_size");
-    api_reply_end(&reply);
     if (!has_quorum) {
         return err_set(err, ST_TIMEOUT, "no meta leader reports a quorum");
     }
@@ -99,8 +96,8 @@ static enum fs_status discard(struct step_ctx *ctx, struct api_reply *reply, str
                                         .context = ctx};
     /* The messages are given up for good, and the plan has only inferred that the stream is dead.
      * So every running server must first confirm that it has no replica, in a resume too. */
-    enum fs_status status = prove_dead(ctx, err);
-    return status == ST_OK ? api_change(ctx->api, &ctx->right, &request, reply, err) : status;
+    TRY(prove_dead(ctx, err));
+    return api_change(ctx->api, &ctx->right, &request, reply, err);
 }
 
 const struct step_ops step_ops_discard = {
@@ -122,10 +119,9 @@ enum peer_state {
 
 static enum peer_state query_peer(struct step_ctx *ctx)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span meta = step_query_meta(ctx, &reply);
     if (meta.length == 0) {
-        api_reply_end(&reply);
         step_note(ctx, NO_LEADER_TEXT);
         return PEER_UNKNOWN;
     }
@@ -139,7 +135,6 @@ static enum peer_state query_peer(struct step_ctx *ctx)
     step_note(ctx, "the meta group has %llu peers, %s this server",
               (unsigned long long)json_u64(meta, "cluster_size"),
               state == PEER_ABSENT ? "without" : "including");
-    api_reply_end(&reply);
     return state;
 }
 
@@ -162,9 +157,9 @@ static enum fs_status remove_peer(struct step_ctx *ctx, struct api_reply *reply,
             return err_set(err, ST_REFUSED, "the peer %.64s is running, so it is not removed",
                            ctx->step->expect);
         }
-        enum fs_status status = step_send(ctx, reply, err);
-        if (status != ST_OK || reply->code != JS_ERR_PEERS_CHANGING || !wait_retry(&wait)) {
-            return status;
+        TRY(step_send(ctx, reply, err));
+        if (reply->code != JS_ERR_PEERS_CHANGING || !wait_retry(&wait)) {
+            return ST_OK;
         }
     }
 }

@@ -46,7 +46,7 @@ static enum fs_status add(struct id_scan *scan, const struct stream_message *mes
     ids->texts = ids->texts != NULL ? ids->texts : (char **)calloc(CARRY_IDS_MOST, sizeof(char *));
     char *text = ids->texts != NULL ? strdup(id) : NULL;
     if (text == NULL) {
-        return err_set(scan->err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(scan->err);
     }
     free(ids->texts[scan->next]);
     ids->texts[scan->next] = text;
@@ -62,9 +62,8 @@ static enum fs_status take_fetched(struct id_scan *scan, const struct nats_event
 {
     struct json_span reply = json_span(part->bytes, part->length);
     struct stream_message message = {.seq = scan->range.last + 1};
-    struct strbuf storage;
     enum fs_status status = ST_OK;
-    strbuf_init(&storage, alloc_heap());
+    TEXT_BUF(storage);
     if (json_u64(reply, "error.err_code") != JS_ERR_NO_MESSAGE &&
         !stored_message_decode(reply, &storage, &message)) {
         status =
@@ -73,7 +72,6 @@ static enum fs_status take_fetched(struct id_scan *scan, const struct nats_event
         status = add(scan, &message);
     }
     scan->range.first = is_last ? message.seq + 1 : scan->range.first;
-    strbuf_destroy(&storage);
     return status;
 }
 
@@ -81,37 +79,31 @@ static enum fs_status take_fetched(struct id_scan *scan, const struct nats_event
 static enum fs_status fetch_few(struct id_scan *scan, uint64_t most)
 {
     const struct stream_range *range = &scan->range;
-    struct bulk *bulk = NULL;
-    enum fs_status status = bulk_open_writer(scan->api, range->region, most, &bulk, scan->err);
-    for (int round = 0; status == ST_OK && round < FETCHES_MOST && range->first <= range->last;
-         round++) {
+    AUTO(bulk_close_at) struct bulk *bulk = NULL;
+    TRY(bulk_open_writer(scan->api, range->region, most, &bulk, scan->err));
+    for (int round = 0; round < FETCHES_MOST && range->first <= range->last; round++) {
         uint64_t first = range->first, left = range->last - first + 1;
         uint64_t count = left < most ? left : most;
-        for (uint64_t i = 0; status == ST_OK && i < count; i++) {
-            status = bulk_get(bulk, range->stream, ">", first + i, i, scan->err);
+        for (uint64_t i = 0; i < count; i++) {
+            TRY(bulk_get(bulk, range->stream, ">", first + i, i, scan->err));
         }
-        for (uint64_t i = 0; status == ST_OK && i < count; i++) {
-            struct nats_event *part = NULL;
-            status = bulk_take(bulk, ANSWER_NS, &part, scan->err);
-            if (status == ST_OK) {
-                status = take_fetched(scan, part, first + part->number, part->number == count - 1);
-            }
-            free(part);
+        for (uint64_t i = 0; i < count; i++) {
+            AUTO_FREE struct nats_event *part = NULL;
+            TRY(bulk_take(bulk, ANSWER_NS, &part, scan->err));
+            TRY(take_fetched(scan, part, first + part->number, part->number == count - 1));
         }
     }
-    bulk_close(bulk);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status read_rest(struct id_scan *scan)
 {
-    struct stream_reader *reader = NULL;
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message;
     enum fs_status status = stream_reader_open(&reader, scan->api, &scan->range, scan->err);
     while (status == ST_OK && (status = stream_reader_next(reader, &message, scan->err)) == ST_OK) {
         status = add(scan, &message);
     }
-    stream_reader_close(reader);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -157,22 +149,22 @@ static enum fs_status read_ids(struct step_ctx *ctx, const char *stream, struct 
                            .err = err};
     bool has_few = state->messages > 0 && state->messages <= FEW_MESSAGES &&
                    state->bytes <= STREAM_SMALL_BYTES;
-    enum fs_status status = has_few ? fetch_few(&scan, state->messages) : ST_OK;
-    return status == ST_OK ? read_rest(&scan) : status;
+    if (has_few) {
+        TRY(fetch_few(&scan, state->messages));
+    }
+    return read_rest(&scan);
 }
 
 /* True if the interim stream got neither ids nor writes. ALIGN's marker is all that follows its gap then. */
 static bool ends_with_gap(struct step_ctx *ctx, uint64_t last_seq)
 {
     uint64_t gap_end = step_planned_u64(ctx, CARRY_GAP_END);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stored_message next;
-    bool is_so = last_seq <= gap_end + 1 &&
-                 stored_message_query(ctx->api, ctx->step->region, ctx->step->expect,
-                                      step_planned_u64(ctx, CARRY_REPLICATED) + 1, &reply, &next,
-                                      NULL) == ST_END;
-    api_reply_end(&reply);
-    return is_so;
+    return last_seq <= gap_end + 1 &&
+           stored_message_query(ctx->api, ctx->step->region, ctx->step->expect,
+                                step_planned_u64(ctx, CARRY_REPLICATED) + 1, &reply, &next,
+                                NULL) == ST_END;
 }
 
 static enum fs_status read_interim(struct step_ctx *ctx, struct id_source source,
@@ -202,12 +194,12 @@ enum fs_status recent_ids_read(struct step_ctx *ctx, const struct stream_info *o
         return ST_OK;
     }
     if (step_has_planned(ctx, PLAN_INTERIM)) {
-        struct api_reply reply = {0};
+        API_REPLY(reply);
         status = step_require(ctx, step_query_expected(ctx, &reply), err);
         const struct stream_info interim = step_info_of(&reply);
-        status =
-            status == ST_OK ? read_interim(ctx, mirrored_part(&interim, own), out, err) : status;
-        api_reply_end(&reply);
+        if (status == ST_OK) {
+            status = read_interim(ctx, mirrored_part(&interim, own), out, err);
+        }
     } else if (own->last_ns <= 0 || own->last_ns > window_start_ns(ctx)) {
         status = read_ids(ctx, ctx->step->stream, source_of(own), out, err);
     }
@@ -276,7 +268,7 @@ void recent_ids_confirm(const struct step_ctx *ctx, uint64_t last_seq)
 /* True if *out has all ids. The caller ends them in any case. */
 static bool finish_prefetch(struct step_handoff *handoff, struct recent_ids *out)
 {
-    struct id_prefetch *prefetch = handoff != NULL ? handoff->ids : NULL;
+    AUTO_FREE struct id_prefetch *prefetch = handoff != NULL ? handoff->ids : NULL;
     if (prefetch == NULL) {
         return false;
     }
@@ -284,7 +276,6 @@ static bool finish_prefetch(struct step_handoff *handoff, struct recent_ids *out
     bool is_complete = prefetch->is_read && prefetch->is_confirmed;
     *out = prefetch->ids;
     handoff->ids = NULL;
-    free(prefetch);
     return is_complete;
 }
 
@@ -299,7 +290,6 @@ bool recent_ids_take(const struct step_ctx *ctx, struct recent_ids *out)
 
 void recent_ids_discard(struct step_handoff *handoff)
 {
-    struct recent_ids ids = {0};
+    AUTO(recent_ids_end) struct recent_ids ids = {0};
     (void)finish_prefetch(handoff, &ids);
-    recent_ids_end(&ids);
 }

@@ -102,9 +102,9 @@ static const char *stored_marker(const struct fill *fill)
 static enum fs_status change(struct fill *fill, const char *prefix, const char *body)
 {
     const char *subject = JS_SUBJECT(prefix, fill->ctx->step->stream);
-    enum fs_status status = step_change(fill->ctx, subject, body, fill->reply, fill->err);
-    return status != ST_OK || fill->reply->outcome == OUTCOME_OK
-               ? status
+    TRY(step_change(fill->ctx, subject, body, fill->reply, fill->err));
+    return fill->reply->outcome == OUTCOME_OK
+               ? ST_OK
                : err_set(fill->err, marker_failure_of(fill->reply), "%s", fill->reply->text);
 }
 
@@ -196,7 +196,7 @@ static enum fs_status read_config(struct fill *fill, const struct stream_info *i
                                  {"allow_msg_ttl", "true"}};
     fill->is_open = fill->is_swap ? was_raised : move_is_being_filled(info->config.raw);
     enum fs_status status = lowered.has_failed || corrected.has_failed || subjects.has_failed
-                                ? err_set(fill->err, ST_NO_MEMORY, "out of memory")
+                                ? err_no_memory(fill->err)
                                 : edit_object(raw.text, raw.length, edits,
                                               ARRAY_COUNT(edits) - (planned->allow_msg_ttl ? 0 : 1),
                                               &fill->config, fill->err);
@@ -209,19 +209,15 @@ static enum fs_status read_config(struct fill *fill, const struct stream_info *i
 /* No limit may remove a marker either, because a server that is killed forgets such a removal. */
 static enum fs_status send_open(struct fill *fill, struct overrides_room room)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     const char *transform = JSON_BODY(JSON_TEXT("src", fill->pattern), JSON_TEXT("dest", ">"));
     enum fs_status status = edit_object(
         fill->config.text, fill->config.length,
         &(struct edit){"subject_transform", fill->is_swap ? NULL : transform}, 1, &body, fill->err);
     overrides_add_room(room, &body);
-    if (status == ST_OK) {
-        status = body.has_failed ? err_set(fill->err, ST_NO_MEMORY, "out of memory")
-                                 : change(fill, JS_STREAM_UPDATE, body.text);
-    }
-    strbuf_destroy(&body);
-    return status;
+    TRY(status);
+    TRY(strbuf_check(&body, fill->err));
+    return change(fill, JS_STREAM_UPDATE, body.text);
 }
 
 /* False, and "", if no subject of the plan has a wildcard. */
@@ -296,8 +292,8 @@ static enum fs_status open_stream(struct fill *fill, const struct stream_info *i
     }
     fill->is_open = fill->is_open || (raises && status != ST_REFUSED);
     measure_space(fill, &held, room);
-    return status == ST_OK && raises && fill->is_swap ? room_await_replicas(fill->ctx, fill->err)
-                                                      : status;
+    TRY(status);
+    return raises && fill->is_swap ? room_await_replicas(fill->ctx, fill->err) : ST_OK;
 }
 
 /* ---- publishing ---- */
@@ -307,7 +303,7 @@ static enum fs_status settle(struct fill *fill, uint64_t *stored)
 {
     enum fs_status status = ST_OK;
     for (; status == ST_OK && fill->pending > 0; fill->pending--) {
-        struct nats_event *part = NULL;
+        AUTO_FREE struct nats_event *part = NULL;
         status = bulk_take(fill->writer, ANSWER_NS, &part, fill->err);
         struct json_span ack =
             status == ST_OK ? json_span(part->bytes, part->length) : json_span_text(NULL);
@@ -317,7 +313,6 @@ static enum fs_status settle(struct fill *fill, uint64_t *stored)
             fill->last_seq = seq > fill->last_seq ? seq : fill->last_seq;
             (*stored)++;
         }
-        free(part);
     }
     fill->bytes = 0;
     return status;
@@ -326,8 +321,7 @@ static enum fs_status settle(struct fill *fill, uint64_t *stored)
 static enum fs_status publish(struct fill *fill, const struct surplus_message *message)
 {
     static const struct nats_header nothing = {COUNTERS_INCREMENT, "+0"};
-    struct strbuf subject;
-    strbuf_init(&subject, alloc_heap());
+    TEXT_BUF(subject);
     STRBUF_PUT(&subject, fill->prefix, message != NULL ? message->subject : MARKER);
     struct nats_outgoing outgoing = {.subject = subject.text, .body = ""};
     if (message != NULL) {
@@ -340,11 +334,10 @@ static enum fs_status publish(struct fill *fill, const struct surplus_message *m
         outgoing.header_count = 1;
     }
     enum fs_status status = subject.has_failed
-                                ? err_set(fill->err, ST_NO_MEMORY, "out of memory")
+                                ? err_no_memory(fill->err)
                                 : bulk_publish(fill->writer, &outgoing, fill->pending, fill->err);
     fill->pending += status == ST_OK ? 1 : 0;
     fill->bytes += outgoing.body_bytes;
-    strbuf_destroy(&subject);
     return status;
 }
 
@@ -378,13 +371,17 @@ static enum fs_status send_messages(struct fill *fill, const struct surplus *sur
         status = publish(fill, message);
     }
     fill->has_markers = markers > 0;
-    status = status == ST_OK ? settle(fill, &stored) : status;
+    if (status == ST_OK) {
+        status = settle(fill, &stored);
+    }
     fill->unused += stored < markers ? stored : markers;
     fill->added += stored > markers ? stored - markers : 0;
     if (status == ST_OK && fill->last_seq == before && *next == first) {
         return refuse_for_space(fill);
     }
-    status = status == ST_OK && markers > 0 ? purge_markers(fill) : status;
+    if (status == ST_OK && markers > 0) {
+        status = purge_markers(fill);
+    }
     fill->has_markers = fill->has_markers && status != ST_OK;
     return status;
 }
@@ -406,17 +403,26 @@ static enum fs_status send_markers(struct fill *fill, uint64_t goal)
     uint64_t rest = (left < most ? left : most) - 1;
     for (; status == ST_OK && rest > 0 && has_counters(fill); rest--) { /* copies have no headers */
         status = publish(fill, NULL);
-        status = status == ST_OK && fill->pending == ACKS_MOST ? settle(fill, &stored) : status;
+        if (status == ST_OK && fill->pending == ACKS_MOST) {
+            status = settle(fill, &stored);
+        }
     }
     for (; status == ST_OK && rest > 0; rest -= marker.copies) {
         marker.copies = rest < COPIES_MOST ? (size_t)rest : COPIES_MOST;
         status = bulk_publish(fill->writer, &marker, NATS_UNNUMBERED, fill->err);
     }
-    status = status == ST_OK ? publish(fill, NULL) : status;
-    status = status == ST_OK && has_earlier ? purge_markers(fill) : status;
-    status = status == ST_OK ? settle(fill, &stored) : status;
+    if (status == ST_OK) {
+        status = publish(fill, NULL);
+    }
+    if (status == ST_OK && has_earlier) {
+        status = purge_markers(fill);
+    }
+    if (status == ST_OK) {
+        status = settle(fill, &stored);
+    }
     fill->unused += fill->last_seq - before;
-    return status == ST_OK && stored == 0 ? refuse_for_space(fill) : status;
+    TRY(status);
+    return stored == 0 ? refuse_for_space(fill) : ST_OK;
 }
 
 /* Publish a marker for each id. One that an interrupted attempt has carried is a duplicate. */
@@ -430,7 +436,9 @@ static enum fs_status send_ids(struct fill *fill)
     for (size_t i = 0; status == ST_OK && i < fill->ids.count; i++, held++) {
         if (held == fill->space) {
             status = settle(fill, &stored);
-            status = status == ST_OK && fill->has_markers ? purge_markers(fill) : status;
+            if (status == ST_OK && fill->has_markers) {
+                status = purge_markers(fill);
+            }
             held = 0;
         }
         const struct nats_header id = {COPY_ID, fill->ids.texts[i]};
@@ -440,9 +448,13 @@ static enum fs_status send_ids(struct fill *fill)
         if (status == ST_OK) {
             status = bulk_publish(fill->writer, &marker, fill->pending++, fill->err);
         }
-        status = status == ST_OK && fill->pending == ACKS_MOST ? settle(fill, &stored) : status;
+        if (status == ST_OK && fill->pending == ACKS_MOST) {
+            status = settle(fill, &stored);
+        }
     }
-    status = status == ST_OK ? settle(fill, &stored) : status;
+    if (status == ST_OK) {
+        status = settle(fill, &stored);
+    }
     fill->unused += stored;
     fill->carried = fill->known - known;
     return status;
@@ -467,7 +479,7 @@ static void prepare_part(void *context, size_t part)
 {
     struct preparing *all = context;
     struct step_ctx ctx = *all->fill->ctx;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct fill own = *all->fill;
     const struct marker_pause pause = pause_of(&own);
     own.ctx = &ctx;
@@ -480,7 +492,6 @@ static void prepare_part(void *context, size_t part)
     } else if (all->pauses) {
         all->statuses[part] = marker_pause_begin(&ctx, &pause, own.err);
     }
-    api_reply_end(&reply);
 }
 
 static enum fs_status prepare(struct fill *fill, bool pauses)
@@ -504,7 +515,9 @@ static enum fs_status send_all(struct fill *fill, const struct stream_info *info
     size_t next = 0;
     enum fs_status status = open_stream(fill, info, surplus);
     bool has_markers = fill->ids.count > 0 || surplus->last_seq - state.last_seq > surplus->count;
-    status = status == ST_OK ? prepare(fill, has_markers && info->consumer_count > 0) : status;
+    if (status == ST_OK) {
+        status = prepare(fill, has_markers && info->consumer_count > 0);
+    }
     /* The mirror may have copied more until it was opened, and a message needs its exact sequence. */
     if (status == ST_OK && surplus->count > 0 &&
         step_query_state(ctx, ctx->step->stream, &state) != STEP_CHECK_YES) {
@@ -521,7 +534,9 @@ static enum fs_status send_all(struct fill *fill, const struct stream_info *info
         status = next < surplus->count ? send_messages(fill, surplus, &next)
                                        : send_markers(fill, surplus->last_seq);
     }
-    status = status == ST_OK && fill->ids.count > 0 ? send_ids(fill) : status;
+    if (status == ST_OK && fill->ids.count > 0) {
+        status = send_ids(fill);
+    }
     bulk_close(fill->writer);
     return status;
 }
@@ -601,16 +616,19 @@ static enum fs_status clean_up(struct fill *fill)
 {
     /* The markers go before the consumers resume, which would deliver them. The private subject
      * stays until the promotion, so after a crash the next attempt knows to do all this again. */
-    enum fs_status status = fill->has_markers ? purge_markers(fill) : ST_OK;
-    if (status == ST_OK && fill->has_paused) {
+    if (fill->has_markers) {
+        TRY(purge_markers(fill));
+    }
+    enum fs_status status = ST_OK;
+    if (fill->has_paused) {
         status = resume_consumers(fill);
         status = status == ST_REFUSED ? tolerate(fill, status) : status;
     }
-    if (status == ST_OK && fill->is_open && fill->is_swap) {
-        status = tolerate(fill, room_await_replicas(fill->ctx, fill->err));
+    TRY(status);
+    if (fill->is_open && fill->is_swap) {
+        TRY(tolerate(fill, room_await_replicas(fill->ctx, fill->err)));
     }
-    return status == ST_OK && fill->is_open ? change(fill, JS_STREAM_UPDATE, fill->config.text)
-                                            : status;
+    return fill->is_open ? change(fill, JS_STREAM_UPDATE, fill->config.text) : ST_OK;
 }
 
 /* Remove the markers of an interrupted attempt, and read the stream without them. */
@@ -632,13 +650,11 @@ static enum fs_status take_up(struct fill *fill, struct api_reply *reply, struct
 static enum fs_status mark_mirrored(struct fill *fill, uint64_t last_seq)
 {
     char number[NUMBER_TEXT_BYTES];
-    struct strbuf unmarked = fill->config;
+    AUTO(strbuf_destroy) struct strbuf unmarked = fill->config;
     strbuf_init(&fill->config, alloc_heap());
     number_print_u64(number, last_seq);
-    enum fs_status status = edit_with_note(unmarked.text, unmarked.length, NULL, CARRY_MIRRORED_KEY,
-                                           number, &fill->config, fill->err);
-    strbuf_destroy(&unmarked);
-    return status;
+    return edit_with_note(unmarked.text, unmarked.length, NULL, CARRY_MIRRORED_KEY, number,
+                          &fill->config, fill->err);
 }
 
 static enum fs_status fill_stream(struct fill *fill, struct api_reply *reply,
@@ -662,23 +678,27 @@ static enum fs_status fill_stream(struct fill *fill, struct api_reply *reply,
     if (status == ST_OK && !has_begun && fill->is_swap) {
         status = mark_mirrored(fill, info.state.last_seq);
     }
-    status = status == ST_OK && has_begun ? take_up(fill, reply, &info) : status;
+    if (status == ST_OK && has_begun) {
+        status = take_up(fill, reply, &info);
+    }
     fill->last_seq = info.state.last_seq;
     /* What an interrupted attempt has added is newer than the copies' messages. */
     int64_t last_ns = !has_begun && info.state.messages > 0 ? info.last_ns : 0;
-    if (status == ST_OK && !fill->is_swap) {
-        status = surplus_read(fill->ctx, info.state.last_seq, last_ns, surplus, fill->err);
+    TRY(status);
+    if (!fill->is_swap) {
+        TRY(surplus_read(fill->ctx, info.state.last_seq, last_ns, surplus, fill->err));
     }
-    if (status == ST_OK && !fill->has_ids) {
-        status = tolerate(fill, recent_ids_read(fill->ctx, &info, &fill->ids, fill->err));
+    if (!fill->has_ids) {
+        TRY(tolerate(fill, recent_ids_read(fill->ctx, &info, &fill->ids, fill->err)));
     }
-    if (status == ST_OK && (surplus->last_seq > info.state.last_seq || fill->ids.count > 0)) {
+    if (surplus->last_seq > info.state.last_seq || fill->ids.count > 0) {
         status = info.config.deny_purge ? err_set(fill->err, ST_REFUSED, "%.255s has deny_purge",
                                                   fill->ctx->step->stream)
                                         : send_all(fill, &info, surplus);
         status = tolerate(fill, status);
     }
-    return status == ST_OK ? clean_up(fill) : status;
+    TRY(status);
+    return clean_up(fill);
 }
 
 struct first_look {
@@ -716,15 +736,14 @@ static enum fs_status look_and_fill(struct fill *fill, struct surplus *surplus)
 
 static enum fs_status execute_fill(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct strbuf consumers;
+    TEXT_BUF(consumers);
     struct fill fill = {.ctx = ctx,
                         .consumers = &consumers,
                         .planned = stream_config_of(step_body(ctx)),
                         .reply = reply,
                         .err = err,
                         .is_swap = step_has_planned(ctx, PLAN_INTERIM)};
-    struct surplus surplus = {0};
-    strbuf_init(&consumers, alloc_heap());
+    AUTO(surplus_end) struct surplus surplus = {0};
     strbuf_init(&fill.config, alloc_heap());
     (void)snprintf(fill.prefix, sizeof(fill.prefix), PLAN_RESTORED "%.255s" PLAN_FILLED,
                    ctx->step->stream);
@@ -739,8 +758,6 @@ static enum fs_status execute_fill(struct step_ctx *ctx, struct api_reply *reply
     }
     recent_ids_end(&fill.ids);
     strbuf_destroy(&fill.config);
-    strbuf_destroy(&consumers);
-    surplus_end(&surplus);
     return status;
 }
 

@@ -64,11 +64,10 @@ static enum fs_status find_newest(struct step_ctx *ctx, const char *stream, uint
 {
     const char *region = ctx->step->region;
     uint64_t replicated = step_planned_u64(ctx, CARRY_REPLICATED);
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stored_message next = {0};
     enum fs_status status =
         stored_message_query(ctx->api, region, stream, replicated + 1, &reply, &next, err);
-    api_reply_end(&reply);
     bool is_written = status == ST_OK;
     if (is_written || status == ST_END) {
         status = stored_message_fetch(ctx->api, region, stream, is_written ? end : replicated,
@@ -84,10 +83,9 @@ void newest_check_subscribers(struct step_ctx *ctx, uint64_t last_seq)
 {
     static const struct nats_header headers[] = WRITE_PROBE_TRACE_HEADERS;
     char seq[NUMBER_TEXT_BYTES];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct stream_message newest;
-    struct strbuf storage;
-    strbuf_init(&storage, alloc_heap());
+    TEXT_BUF(storage);
     if (find_newest(ctx, ctx->step->expect, last_seq, &storage, &newest, NULL) == ST_OK &&
         !js_subject_is_of_servers(newest.subject)) {
         const struct api_request probe = {.region = ctx->step->region,
@@ -102,8 +100,6 @@ void newest_check_subscribers(struct step_ctx *ctx, uint64_t last_seq)
             (void)step_keep(ctx, UNSUBSCRIBED, seq, NULL);
         }
     }
-    api_reply_end(&reply);
-    strbuf_destroy(&storage);
 }
 
 /* The copy has no id, which would get a new duplicate window, and only the rest of its TTL. */
@@ -136,9 +132,9 @@ static void put_headers(struct moving *moving)
 static enum fs_status change(struct moving *moving, const char *subject, const char *body)
 {
     struct api_reply *reply = moving->reply;
-    enum fs_status status = step_change(moving->ctx, subject, body, reply, moving->err);
-    return status != ST_OK || reply->outcome == OUTCOME_OK
-               ? status
+    TRY(step_change(moving->ctx, subject, body, reply, moving->err));
+    return reply->outcome == OUTCOME_OK
+               ? ST_OK
                : err_set(moving->err, marker_failure_of(reply), "%s", reply->text);
 }
 
@@ -167,20 +163,17 @@ static enum fs_status read_stream(struct moving *moving, const char *body)
 /* Give the stream its own limits, plus this room. */
 static enum fs_status send_limits(struct moving *moving, struct overrides_room room)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     bool is_raised = room_read_config(&moving->info, &body), raises = room.msgs > 0;
     overrides_add_room(room, &body);
-    enum fs_status status =
-        body.has_failed ? err_set(moving->err, ST_NO_MEMORY, "out of memory") : ST_OK;
-    if (status == ST_OK && (raises || is_raised)) {
+    TRY(strbuf_check(&body, moving->err));
+    if (raises || is_raised) {
         if (!raises) {
             (void)room_await_replicas(moving->ctx, NULL);
         }
-        status = change(moving, JS_SUBJECT(JS_STREAM_UPDATE, moving->ctx->step->stream), body.text);
+        TRY(change(moving, JS_SUBJECT(JS_STREAM_UPDATE, moving->ctx->step->stream), body.text));
     }
-    strbuf_destroy(&body);
-    return status == ST_OK && raises ? room_await_replicas(moving->ctx, moving->err) : status;
+    return raises ? room_await_replicas(moving->ctx, moving->err) : ST_OK;
 }
 
 /* The stream holds the original and the copy for a moment, unless it keeps one message for each subject. */
@@ -197,9 +190,20 @@ static enum fs_status make_room(struct moving *moving, uint64_t bytes)
     bool lacks_bytes = config->max_bytes > 0 && held->bytes + bytes > config->max_bytes;
     moving->has_room = each != 1 && (lacks_bytes || (each > 1 && revisions >= each) ||
                                      (config->max_msgs > 0 && held->messages >= config->max_msgs));
-    return status == ST_OK && moving->has_room
+    TRY(status);
+    return moving->has_room
                ? send_limits(moving, (struct overrides_room){1, 1, lacks_bytes ? bytes : 0})
-               : status;
+               : ST_OK;
+}
+
+static enum fs_status publish_and_await(struct moving *moving, struct step_ctx *ctx,
+                                        const struct nats_outgoing *copy, struct bulk **writer,
+                                        struct nats_event **part)
+{
+    TRY(api_check_right(&ctx->right, moving->err));
+    TRY(bulk_open_writer(ctx->api, ctx->step->region, 1, writer, moving->err));
+    TRY(bulk_publish(*writer, copy, 0, moving->err));
+    return bulk_take(*writer, ANSWER_NS, part, moving->err);
 }
 
 static enum fs_status publish_copy(struct moving *moving)
@@ -211,14 +215,9 @@ static enum fs_status publish_copy(struct moving *moving)
                                        .body_bytes = moving->message.length,
                                        .packed = moving->headers.text,
                                        .packed_bytes = moving->headers.length};
-    struct bulk *writer = NULL;
-    struct nats_event *part = NULL;
-    enum fs_status status = api_check_right(&ctx->right, moving->err);
-    status = status == ST_OK
-                 ? bulk_open_writer(ctx->api, ctx->step->region, 1, &writer, moving->err)
-                 : status;
-    status = status == ST_OK ? bulk_publish(writer, &copy, 0, moving->err) : status;
-    status = status == ST_OK ? bulk_take(writer, ANSWER_NS, &part, moving->err) : status;
+    AUTO(bulk_close_at) struct bulk *writer = NULL;
+    AUTO_FREE struct nats_event *part = NULL;
+    enum fs_status status = publish_and_await(moving, ctx, &copy, &writer, &part);
     if (status == ST_OK) {
         struct json_span ack = json_span(part->bytes, part->length);
         api_parse_reply(moving->reply, part->bytes, part->length);
@@ -229,8 +228,6 @@ static enum fs_status publish_copy(struct moving *moving)
                      ? ST_OK
                      : err_set(moving->err, ST_REFUSED, "%s", moving->reply->text);
     }
-    free(part);
-    bulk_close(writer);
     return status == ST_IO ? ST_TIMEOUT : status;
 }
 
@@ -258,21 +255,17 @@ static enum fs_status pass_durables(struct moving *moving)
 {
     const struct plan_step *step = moving->ctx->step;
     uint64_t old_seq = moving->new_seq > 0 ? moving->old_seq : moving->message.seq;
-    struct strbuf list;
-    strbuf_init(&list, alloc_heap());
-    enum fs_status status =
-        api_list_consumers(moving->ctx->api, step->region, step->stream, &list, NULL, moving->err);
-    for (struct json_list rows = json_list(json_span_buf(&list), "");
-         status == ST_OK && json_list_object(&rows);) {
+    TEXT_BUF(list);
+    TRY(api_list_consumers(moving->ctx->api, step->region, step->stream, &list, NULL, moving->err));
+    for (struct json_list rows = json_list(json_span_buf(&list), ""); json_list_object(&rows);) {
         uint64_t delivered = json_u64(rows.item, "delivered.stream_seq");
         if (consumer_outlives_client(json_get(rows.item, "config")) && delivered >= old_seq &&
             (moving->new_seq == 0 || delivered < moving->new_seq) &&
             marker_is_for(rows.item, moving->message.subject)) {
-            status = check_durable(moving, rows.item);
+            TRY(check_durable(moving, rows.item));
         }
     }
-    strbuf_destroy(&list);
-    return status;
+    return ST_OK;
 }
 
 static struct marker_pause pause_of(const struct moving *moving)
@@ -288,7 +281,9 @@ static enum fs_status hold_durables(struct moving *moving)
     const struct marker_pause pause = pause_of(moving);
     struct wait wait = wait_begin(WAIT_NEWEST_ACKED);
     enum fs_status status = marker_pause_begin(moving->ctx, &pause, moving->err);
-    status = status == ST_OK ? pass_durables(moving) : status;
+    if (status == ST_OK) {
+        status = pass_durables(moving);
+    }
     while (status == ST_AGAIN && wait_retry(&wait)) {
         err_reset(moving->err);
         status = pass_durables(moving);
@@ -327,40 +322,40 @@ static enum fs_status store_copy(struct moving *moving)
     uint64_t had = moving->message.length + moving->message.header_bytes;
     const char *obstacle = find_obstacle(moving, bytes, bytes > had ? bytes - had + 4 : 0);
     if (moving->headers.has_failed || moving->subject.has_failed) {
-        return err_set(moving->err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(moving->err);
     }
     if (obstacle != NULL) {
         return err_set(moving->err, ST_REFUSED, "%s", obstacle);
     }
     bool must_delete = moving->info.config.max_msgs_per_subject != 1;
-    enum fs_status status =
-        must_delete ? delete_message(moving, moving->info.state.last_seq) : ST_OK;
-    status = status == ST_OK && moving->info.consumer_count > 0 ? hold_durables(moving) : status;
-    if (status == ST_OK) {
-        status = make_room(moving, bytes + moving->subject.length + RECORD_BYTES);
+    if (must_delete) {
+        TRY(delete_message(moving, moving->info.state.last_seq));
     }
-    return status == ST_OK ? publish_copy(moving) : status;
+    if (moving->info.consumer_count > 0) {
+        TRY(hold_durables(moving));
+    }
+    TRY(make_room(moving, bytes + moving->subject.length + RECORD_BYTES));
+    return publish_copy(moving);
 }
 
 /* Store the copy, or find that of an earlier attempt. ST_END if the stream needs none. */
 static enum fs_status find_or_store(struct moving *moving)
 {
     struct step_ctx *ctx = moving->ctx;
-    struct api_reply interim = {0};
+    API_REPLY(interim);
     uint64_t end = 0;
     enum step_check checked = step_query_expected(ctx, &interim);
     const struct stream_info fenced = step_info_of(&interim);
     end = drain_mark_read(fenced.config.raw, &end) ? end : fenced.state.last_seq;
-    api_reply_end(&interim);
-    enum fs_status status =
-        checked == STEP_CHECK_NO ? ST_END : step_require(ctx, checked, moving->err);
-    if (status != ST_OK) {
-        return status;
+    if (checked == STEP_CHECK_NO) {
+        return ST_END;
     }
-    status = moving->info.state.last_seq > end
-                 ? stored_message_fetch(ctx->api, ctx->step->region, ctx->step->stream, end + 1,
-                                        &moving->storage, &moving->message, moving->err)
-                 : ST_END;
+    TRY(step_require(ctx, checked, moving->err));
+    enum fs_status status =
+        moving->info.state.last_seq > end
+            ? stored_message_fetch(ctx->api, ctx->step->region, ctx->step->stream, end + 1,
+                                   &moving->storage, &moving->message, moving->err)
+            : ST_END;
     if (status == ST_OK) {
         moving->old_seq = copy_moved_from(&moving->message);
         moving->new_seq = moving->old_seq > 0 ? moving->message.seq : 0;
@@ -370,8 +365,9 @@ static enum fs_status find_or_store(struct moving *moving)
         status = find_newest(ctx, ctx->step->stream, end, &moving->storage, &moving->message,
                              moving->err);
     }
-    bool is_last = status == ST_OK && moving->message.seq >= moving->info.state.last_seq;
-    return is_last ? ST_END : status == ST_OK ? store_copy(moving) : status;
+    TRY(status);
+    bool is_last = moving->message.seq >= moving->info.state.last_seq;
+    return is_last ? ST_END : store_copy(moving);
 }
 
 /* A timeout leaves the consumers paused for the next attempt, because the copy may be stored. */
@@ -379,13 +375,16 @@ static enum fs_status move_newest(struct moving *moving)
 {
     struct step_ctx *ctx = moving->ctx;
     enum fs_status status = read_stream(moving, NULL);
-    status = status == ST_OK ? find_or_store(moving) : status;
+    if (status == ST_OK) {
+        status = find_or_store(moving);
+    }
     bool has_consumers = moving->info.consumer_count > 0;
     if (status == ST_OK && moving->new_seq > 0 && moving->info.config.max_msgs_per_subject != 1) {
         status = delete_message(moving, moving->old_seq);
     }
-    status =
-        status == ST_OK && moving->new_seq > 0 && has_consumers ? pass_durables(moving) : status;
+    if (status == ST_OK && moving->new_seq > 0 && has_consumers) {
+        status = pass_durables(moving);
+    }
     if (status == ST_REFUSED) {
         step_note(ctx, "%s: %.300s",
                   moving->new_seq > 0 ? "THE NEWEST MESSAGE MAY BE DELIVERED TWICE"
@@ -403,11 +402,16 @@ static enum fs_status move_newest(struct moving *moving)
     err_reset(moving->err);
     const struct marker_pause pause = pause_of(moving);
     status = has_consumers ? marker_pause_end(ctx, &pause, moving->err) : ST_OK;
-    status = status == ST_OK && moving->has_room ? read_stream(moving, NULL) : status;
-    status = status == ST_OK ? send_limits(moving, (struct overrides_room){0}) : status;
+    if (status == ST_OK && moving->has_room) {
+        status = read_stream(moving, NULL);
+    }
+    if (status == ST_OK) {
+        status = send_limits(moving, (struct overrides_room){0});
+    }
     moving->reply->code = 0;
     moving->reply->is_unsent = moving->reply->is_denied = false;
-    return status == ST_OK ? step_done(moving->reply, "%s", result) : status;
+    TRY(status);
+    return step_done(moving->reply, "%s", result);
 }
 
 static enum fs_status execute_newest(struct step_ctx *ctx, struct api_reply *reply, struct err *err)

@@ -20,7 +20,6 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/overrides.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/plan/plan_source_values.h"
@@ -45,7 +44,7 @@ static bool is_queue(const struct stream_info *info)
 static enum fs_status scan_window(struct step_ctx *ctx, const struct stream_range *range,
                                   struct json_span entry, struct position *out, struct err *err)
 {
-    struct stream_reader *reader = NULL;
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message;
     struct source_header header;
     enum fs_status status = stream_reader_open(&reader, ctx->api, range, err);
@@ -56,7 +55,6 @@ static enum fs_status scan_window(struct step_ctx *ctx, const struct stream_rang
                                      header.identity.length > 0};
         }
     }
-    stream_reader_close(reader);
     return status == ST_END ? ST_OK : status;
 }
 
@@ -70,14 +68,13 @@ static enum fs_status find_position(struct step_ctx *ctx, const struct stream_in
                                  .last = info->state.last_seq,
                                  .is_bare = true,
                                  .is_queue = is_queue(info)};
-    enum fs_status status = ST_OK;
     *out = (struct position){0};
-    for (; status == ST_OK && out->seq == 0 && first > 0 && range.last >= first; window *= 4) {
+    for (; out->seq == 0 && first > 0 && range.last >= first; window *= 4) {
         range.first = range.last - first < window ? first : range.last - window + 1;
-        status = scan_window(ctx, &range, entry, out, err);
+        TRY(scan_window(ctx, &range, entry, out, err));
         range.last = range.first - 1;
     }
-    return status;
+    return ST_OK;
 }
 
 /* The servers refuse a start for a source that names its own consumer. */
@@ -111,20 +108,13 @@ static enum fs_status send_edited(struct step_ctx *ctx, const struct stream_info
                                   struct api_reply *reply, struct err *err)
 {
     struct json_span config = info->config.raw;
-    struct strbuf fresh, body;
-    strbuf_init(&fresh, alloc_heap());
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status = plan_read_config(config.text, config.length, &fresh, err);
-    status =
-        status == ST_OK ? edit_object(fresh.text, fresh.length, edits, count, &body, err) : status;
-    if (status == ST_OK) {
-        overrides_record_starts(sources, &body);
-        status = body.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
-    }
-    status = status == ST_OK ? step_change(ctx, ctx->step->subject, body.text, reply, err) : status;
-    strbuf_destroy(&fresh);
-    strbuf_destroy(&body);
-    return status;
+    TEXT_BUF(fresh);
+    TEXT_BUF(body);
+    TRY(plan_read_config(config.text, config.length, &fresh, err));
+    TRY(edit_object(fresh.text, fresh.length, edits, count, &body, err));
+    overrides_record_starts(sources, &body);
+    TRY(strbuf_check(&body, err));
+    return step_change(ctx, ctx->step->subject, body.text, reply, err);
 }
 
 static enum fs_status query_info(struct step_ctx *ctx, const char *stream, struct api_reply *info,
@@ -180,7 +170,7 @@ static struct step_ctx *enter_account(const struct step_ctx *ctx, struct relink 
 
 static enum step_check check_source(struct step_ctx *ctx)
 {
-    struct api_reply info = {0};
+    API_REPLY(info);
     enum step_check checked = step_query_stream(ctx, ctx->step->expect, &info);
     if (checked == STEP_CHECK_YES) {
         for (struct json_list list = json_list(step_info_of(&info).config.sources, "");
@@ -192,7 +182,6 @@ static enum step_check check_source(struct step_ctx *ctx)
     } else if (info.code == JS_ERR_NO_STREAM) {
         checked = step_report(ctx, STEP_CHECK_YES, "%.255s no longer exists", ctx->step->expect);
     }
-    api_reply_end(&info);
     return checked;
 }
 
@@ -243,48 +232,35 @@ static enum fs_status put_relinked(struct step_ctx *ctx, const struct stream_inf
                                    struct err *err)
 {
     const struct edit rename = {"name", to};
-    struct strbuf resumed;
     uint64_t start = 0;
-    enum fs_status status = ST_OK;
-    strbuf_init(&resumed, alloc_heap());
+    TEXT_BUF(resumed);
     if (json_is_text(entry, "name", ctx->step->stream)) {
-        status = find_restart(ctx, info, entry, &start, err);
+        TRY(find_restart(ctx, info, entry, &start, err));
     } else if (step_has_planned(ctx, PLAN_IS_LIVE)) {
-        status = edit_object(entry.text, entry.length, &rename, 1, &resumed, err);
-        status = status == ST_OK ? find_restart(ctx, info, json_span_buf(&resumed), &start, err)
-                                 : status;
+        TRY(edit_object(entry.text, entry.length, &rename, 1, &resumed, err));
+        TRY(find_restart(ctx, info, json_span_buf(&resumed), &start, err));
     }
-    strbuf_destroy(&resumed);
-    return status == ST_OK ? put_entry(entry, to, start, out, err) : status;
+    return put_entry(entry, to, start, out, err);
 }
 
 static enum fs_status send_relinked(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct json_span name = json_get(step_body(ctx), "to");
-    struct api_reply info = {0};
-    struct strbuf to, sources;
-    strbuf_init(&to, alloc_heap());
-    strbuf_init(&sources, alloc_heap());
+    API_REPLY(info);
+    TEXT_BUF(to);
+    TEXT_BUF(sources);
     strbuf_put_bytes(&to, name.text, name.length);
-    enum fs_status status = query_info(ctx, ctx->step->expect, &info, err);
+    TRY(query_info(ctx, ctx->step->expect, &info, err));
     const struct stream_info all = step_info_of(&info);
-    for (struct json_list list = json_list(all.config.sources, "");
-         status == ST_OK && json_list_object(&list);) {
-        status = is_relinked(ctx, list.item)
-                     ? put_relinked(ctx, &all, list.item, to.text, &sources, err)
-                     : put_entry(list.item, NULL, 0, &sources, err);
+    for (struct json_list list = json_list(all.config.sources, ""); json_list_object(&list);) {
+        TRY(is_relinked(ctx, list.item) ? put_relinked(ctx, &all, list.item, to.text, &sources, err)
+                                        : put_entry(list.item, NULL, 0, &sources, err));
     }
     strbuf_put_char(&sources, ']');
     const struct edit edit = {"sources", sources.text};
-    if (status == ST_OK) {
-        status = to.has_failed || sources.has_failed
-                     ? err_set(err, ST_NO_MEMORY, "out of memory")
-                     : send_edited(ctx, &all, all.config.sources, &edit, 1, reply, err);
-    }
-    strbuf_destroy(&to);
-    strbuf_destroy(&sources);
-    api_reply_end(&info);
-    return status;
+    return to.has_failed || sources.has_failed
+               ? err_no_memory(err)
+               : send_edited(ctx, &all, all.config.sources, &edit, 1, reply, err);
 }
 
 /* The lanes of two sources may update the same sourcing stream, and must not undo each other. */
@@ -294,7 +270,9 @@ static enum fs_status execute_relink(struct step_ctx *ctx, struct api_reply *rep
     struct relink relink;
     enum fs_status status = step_await_record(ctx, err);
     pthread_mutex_lock(&mutex);
-    status = status == ST_OK ? send_relinked(enter_account(ctx, &relink), reply, err) : status;
+    if (status == ST_OK) {
+        status = send_relinked(enter_account(ctx, &relink), reply, err);
+    }
     pthread_mutex_unlock(&mutex);
     bool is_pause = json_is_text(step_body(ctx), "from", ctx->step->stream);
     bool is_refused = status == ST_OK ? reply->outcome == OUTCOME_REFUSED : status != ST_TIMEOUT;
@@ -315,15 +293,11 @@ const struct step_ops step_ops_relink = {.check = check_relinked,
 
 static enum step_check check_attached(struct step_ctx *ctx)
 {
-    struct api_reply info = {0};
-    enum step_check checked = step_query_stream(ctx, ctx->step->stream, &info);
-    if (checked == STEP_CHECK_YES) {
-        checked = step_info_of(&info).config.has_sources
-                      ? step_report(ctx, STEP_CHECK_YES, "the stream has its sources")
-                      : step_report(ctx, STEP_CHECK_NO, "the stream has no sources yet");
-    }
-    api_reply_end(&info);
-    return checked;
+    API_REPLY(info);
+    TRY_CHECK(step_query_stream(ctx, ctx->step->stream, &info));
+    return step_info_of(&info).config.has_sources
+               ? step_report(ctx, STEP_CHECK_YES, "the stream has its sources")
+               : step_report(ctx, STEP_CHECK_NO, "the stream has no sources yet");
 }
 
 /* True if this value of the step lists the source. Then *seq is its sequence there. */
@@ -345,14 +319,13 @@ static enum fs_status inspect_source(struct step_ctx *ctx, const char *name, boo
                                      const struct position *position, bool *is_recreated,
                                      struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool has_responded = (is_failed_over || position->has_identity) &&
                          step_query_stream(ctx, name, &reply) == STEP_CHECK_YES;
     const struct stream_info info = step_info_of(&reply);
     bool is_copying = has_responded && info.config.is_mirror;
     bool is_missing = reply.code == JS_ERR_NO_STREAM;
     *is_recreated = is_failed_over || (has_responded && info.created_ns > position->at_ns);
-    api_reply_end(&reply);
     return is_failed_over && (is_copying || is_missing)
                ? err_set(err, ST_REFUSED, "its source %.255s does not have its name back yet", name)
                : ST_OK;
@@ -384,10 +357,10 @@ static enum fs_status find_start(struct step_ctx *ctx, const struct stream_info 
         *start = is_saved || !json_has(entry, "opt_start_time") ? saved + 1 : 0;
         return inspect_source(ctx, name, is_failed_over, &position, &is_recreated, err);
     }
-    enum fs_status status = find_position(ctx, interim, entry, &position, err);
-    status = status == ST_OK && !is_external
-                 ? inspect_source(ctx, name, is_failed_over, &position, &is_recreated, err)
-                 : status;
+    TRY(find_position(ctx, interim, entry, &position, err));
+    if (!is_external) {
+        TRY(inspect_source(ctx, name, is_failed_over, &position, &is_recreated, err));
+    }
     if (position.seq > 0) {
         bool is_needed =
             (position.has_identity && is_recreated) || position.seq < first || is_queue(own);
@@ -397,24 +370,23 @@ static enum fs_status find_start(struct step_ctx *ctx, const struct stream_info 
     } else if (first > 1 && !json_has(entry, "opt_start_time")) { /* it has copied nothing */
         *start = 1;
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status execute_attach(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     const struct stream_config origin = stream_config_of_text(ctx->body);
     char window[NUMBER_TEXT_BYTES];
-    struct api_reply own = {0}, interim = {0};
-    struct strbuf sources;
-    strbuf_init(&sources, alloc_heap());
-    enum fs_status status = query_info(ctx, ctx->step->stream, &own, err);
-    status = status == ST_OK ? query_info(ctx, ctx->step->expect, &interim, err) : status;
+    API_REPLY(own);
+    API_REPLY(interim);
+    TEXT_BUF(sources);
+    TRY(query_info(ctx, ctx->step->stream, &own, err));
+    TRY(query_info(ctx, ctx->step->expect, &interim, err));
     const struct stream_info own_info = step_info_of(&own), interim_info = step_info_of(&interim);
-    for (struct json_list list = json_list(origin.sources, "");
-         status == ST_OK && json_list_object(&list);) {
+    for (struct json_list list = json_list(origin.sources, ""); json_list_object(&list);) {
         uint64_t start = 0;
-        status = find_start(ctx, &own_info, &interim_info, list.item, &start, err);
-        status = status == ST_OK ? put_entry(list.item, NULL, start, &sources, err) : status;
+        TRY(find_start(ctx, &own_info, &interim_info, list.item, &start, err));
+        TRY(put_entry(list.item, NULL, start, &sources, err));
     }
     strbuf_put_char(&sources, ']');
     /* Only a stream with sources can be without a duplicate window, or without subjects. */
@@ -423,15 +395,8 @@ static enum fs_status execute_attach(struct step_ctx *ctx, struct api_reply *rep
         {"sources", sources.text}, {"duplicate_window", window}, {"subjects", NULL}};
     struct json_list subjects = json_list(origin.subjects, "");
     size_t count = ARRAY_COUNT(edits) - (json_list_string(&subjects) ? 1 : 0);
-    if (status == ST_OK) {
-        status = sources.has_failed
-                     ? err_set(err, ST_NO_MEMORY, "out of memory")
-                     : send_edited(ctx, &own_info, origin.sources, edits, count, reply, err);
-    }
-    strbuf_destroy(&sources);
-    api_reply_end(&own);
-    api_reply_end(&interim);
-    return status;
+    TRY(strbuf_check(&sources, err));
+    return send_edited(ctx, &own_info, origin.sources, edits, count, reply, err);
 }
 
 const struct step_ops step_ops_attach = {
@@ -464,35 +429,30 @@ static enum fs_status find_advanced(struct step_ctx *ctx, const struct stream_in
 static enum fs_status execute_advance(struct step_ctx *ctx, struct api_reply *reply,
                                       struct err *err)
 {
-    struct api_reply info = {0};
-    struct strbuf sources;
+    API_REPLY(info);
     unsigned raised = 0;
-    strbuf_init(&sources, alloc_heap());
-    enum fs_status status = query_info(ctx, ctx->step->stream, &info, err);
+    TEXT_BUF(sources);
+    TRY(query_info(ctx, ctx->step->stream, &info, err));
     const struct stream_info all = step_info_of(&info);
-    for (struct json_list list = json_list(all.config.sources, "");
-         status == ST_OK && json_list_object(&list);) {
+    for (struct json_list list = json_list(all.config.sources, ""); json_list_object(&list);) {
         uint64_t start = 0;
-        status = find_advanced(ctx, &all, list.item, &start, err);
+        TRY(find_advanced(ctx, &all, list.item, &start, err));
         raised += raises_start(list.item, start) ? 1 : 0;
-        status = status == ST_OK ? put_entry(list.item, NULL, start, &sources, err) : status;
+        TRY(put_entry(list.item, NULL, start, &sources, err));
     }
     strbuf_put_char(&sources, ']');
     const struct edit edit = {"sources", sources.text};
-    if (status == ST_OK && raised == 0) {
+    if (raised == 0) {
         reply->outcome = OUTCOME_OK;
-    } else if (status == ST_OK) {
-        status = sources.has_failed
-                     ? err_set(err, ST_NO_MEMORY, "out of memory")
-                     : send_edited(ctx, &all, all.config.sources, &edit, 1, reply, err);
+    } else {
+        TRY(strbuf_check(&sources, err));
+        TRY(send_edited(ctx, &all, all.config.sources, &edit, 1, reply, err));
     }
-    if (status == ST_OK && reply->outcome == OUTCOME_OK) {
+    if (reply->outcome == OUTCOME_OK) {
         (void)snprintf(reply->text, sizeof(reply->text), "sources with a new opt_start_seq: %u",
                        raised);
     }
-    strbuf_destroy(&sources);
-    api_reply_end(&info);
-    return status;
+    return ST_OK;
 }
 
 const struct step_ops step_ops_advance = {.execute = execute_advance, .timeout_ns = 20 * NS_PER_S};
@@ -511,15 +471,13 @@ static bool has_all_positions(struct json_span sources)
 }
 
 /* The sources also reconnect by themselves, so no failure here stops a run. */
-static enum fs_status execute_reconnect(struct step_ctx *ctx, struct api_reply *reply,
-                                        struct err *err)
+static enum fs_status execute_reconnect(struct step_ctx *ctx, struct api_reply *reply, struct err *)
 {
     struct relink relink;
-    struct api_reply info = {0};
+    API_REPLY(info);
     struct err failure = {0};
     struct step_ctx *inner = enter_account(ctx, &relink);
     const char *obstacle = NULL;
-    (void)err;
     if (step_query_stream(inner, inner->step->expect, &info) != STEP_CHECK_YES) {
         obstacle = inner->text;
     } else if (!has_all_positions(step_info_of(&info).sources)) {
@@ -533,7 +491,6 @@ static enum fs_status execute_reconnect(struct step_ctx *ctx, struct api_reply *
               obstacle == NULL ? "the leader of %.100s stepped down%s"
                                : "%.100s may take a minute to reconnect: %.300s",
               inner->step->expect, obstacle != NULL ? obstacle : "");
-    api_reply_end(&info);
     return step_done(reply, "%s", ctx->text);
 }
 

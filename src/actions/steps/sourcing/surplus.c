@@ -52,7 +52,7 @@ static enum fs_status store(struct reading *reading, const struct stream_message
                      ? malloc(bytes)
                      : NULL;
     if (text == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     memcpy(text, reading->subject.text, subject_bytes);
     if (header_bytes > 0) {
@@ -120,7 +120,7 @@ static enum fs_status take(struct reading *reading, struct stream_message *messa
 static enum fs_status read_range(struct reading *reading, const struct stream_range *range,
                                  struct err *err)
 {
-    struct stream_reader *reader = NULL;
+    AUTO(stream_reader_close_at) struct stream_reader *reader = NULL;
     struct stream_message message;
     if (range->first > range->last) {
         return ST_OK;
@@ -128,16 +128,17 @@ static enum fs_status read_range(struct reading *reading, const struct stream_ra
     enum fs_status status = stream_reader_open(&reader, reading->ctx->api, range, err);
     while (status == ST_OK) {
         status = stream_reader_next(reader, &message, err);
-        status = status == ST_OK ? take(reading, &message, err) : status;
+        if (status == ST_OK) {
+            status = take(reading, &message, err);
+        }
     }
-    stream_reader_close(reader);
     return status == ST_END ? ST_OK : status;
 }
 
 static enum fs_status read_copy(struct reading *reading, struct json_span copy, struct err *err)
 {
     char name[STREAM_NAME_BYTES] = "";
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     (void)json_get_text(copy, "name", name, sizeof(name));
     bool has_responded = step_query_stream(reading->ctx, name, &reply) == STEP_CHECK_YES;
     const struct stream_info info = step_info_of(&reply);
@@ -151,7 +152,6 @@ static enum fs_status read_copy(struct reading *reading, struct json_span copy, 
                                        .after_ns = is_by_time ? reading->after_ns - SKEW_NS : 0,
                                        .is_queue = info.config.retention != RETENTION_LIMITS,
                                        .filters_of = copy};
-    api_reply_end(&reply);
     if (reading->is_mirror && range.last > reading->surplus->last_seq) {
         reading->surplus->last_seq = range.last;
     }
