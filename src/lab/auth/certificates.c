@@ -97,22 +97,26 @@ static enum fs_status write_pem(const char *dir, const char *name, const X509 *c
     return status;
 }
 
+static enum fs_status write_identities(const char *dir, struct identity *ca,
+                                       struct identity *server, struct err *err)
+{
+    char folder[LAB_PATH_BYTES];
+    TRY(dir_make_below(folder, sizeof(folder), dir, "tls", err));
+
+    if (!(create_identity(ca, ca, "farshore lab CA", ca_extensions) &&
+          create_identity(server, ca, "farshore lab", server_extensions))) {
+        return err_set(err, ST_IO, "libcrypto cannot create the lab's certificates");
+    }
+    TRY(write_pem(dir, CERTIFICATES_CA, ca->certificate, NULL, err));
+    TRY(write_pem(dir, CERTIFICATES_CERT, server->certificate, NULL, err));
+    return write_pem(dir, CERTIFICATES_KEY, NULL, server->key, err);
+}
+
 enum fs_status certificates_write(const char *dir, struct err *err)
 {
     struct identity ca = {.key = NULL};
     struct identity server = {.key = NULL};
-    char folder[LAB_PATH_BYTES];
-    enum fs_status status = dir_make_below(folder, sizeof(folder), dir, "tls", err);
-
-    if (status == ST_OK && !(create_identity(&ca, &ca, "farshore lab CA", ca_extensions) &&
-                             create_identity(&server, &ca, "farshore lab", server_extensions))) {
-        status = err_set(err, ST_IO, "libcrypto cannot create the lab's certificates");
-    }
-    status = status == ST_OK ? write_pem(dir, CERTIFICATES_CA, ca.certificate, NULL, err) : status;
-    if (status == ST_OK) {
-        status = write_pem(dir, CERTIFICATES_CERT, server.certificate, NULL, err);
-    }
-    status = status == ST_OK ? write_pem(dir, CERTIFICATES_KEY, NULL, server.key, err) : status;
+    enum fs_status status = write_identities(dir, &ca, &server, err);
     X509_free(server.certificate);
     EVP_PKEY_free(server.key);
     X509_free(ca.certificate);

@@ -146,20 +146,14 @@ static enum fs_status write_gate_config(const struct lab_layout *layout, int own
 enum fs_status client_config_write(const struct lab_layout *layout, struct err *err)
 {
     struct strbuf out;
-    enum fs_status status = ST_OK;
-
     if (layout_has_dns(layout)) {
-        status = dir_write(layout->dir, "password.dns", LAB_DNS_KEY, sizeof(LAB_DNS_KEY) - 1, err);
+        TRY(dir_write(layout->dir, "password.dns", LAB_DNS_KEY, sizeof(LAB_DNS_KEY) - 1, err));
     }
-    if (status == ST_OK && layout_has_dns(layout)) {
-        status =
-            dir_write(layout->dir, "password.tsig", LAB_TSIG_KEY, sizeof(LAB_TSIG_KEY) - 1, err);
+    if (layout_has_dns(layout)) {
+        TRY(dir_write(layout->dir, "password.tsig", LAB_TSIG_KEY, sizeof(LAB_TSIG_KEY) - 1, err));
     }
-    for (int i = 0; status == ST_OK && layout->has_watchers && i < LAB_ENDPOINTS; i++) {
-        status = write_gate_config(layout, i, err);
-    }
-    if (status != ST_OK) {
-        return status;
+    for (int i = 0; layout->has_watchers && i < LAB_ENDPOINTS; i++) {
+        TRY(write_gate_config(layout, i, err));
     }
     strbuf_init(&out, alloc_heap());
     strbuf_put(&out, "# Written by `farshore lab up`; the URLs go through the lab's proxy.\n"

@@ -295,12 +295,12 @@ static enum fs_status write_users(const struct lab_layout *layout, const struct 
     struct lab_user users[LAB_USERS_MAX];
     size_t count = accounts_users(layout_account_count(layout), layout_has_domains(layout), users);
     char folder[LAB_PATH_BYTES];
-    enum fs_status status = dir_make_below(folder, sizeof(folder), layout->dir, "creds", err);
+    TRY(dir_make_below(folder, sizeof(folder), layout->dir, "creds", err));
 
-    for (size_t i = 0; i < count && status == ST_OK; i++) {
-        status = write_creds(folder, authority_of(keys, users[i].account), &users[i], err);
+    for (size_t i = 0; i < count; i++) {
+        TRY(write_creds(folder, authority_of(keys, users[i].account), &users[i], err));
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status credentials_write_operator(struct lab_layout *layout, struct err *err)

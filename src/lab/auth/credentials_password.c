@@ -71,11 +71,11 @@ enum fs_status credentials_write_passwords(const struct lab_layout *layout, stru
         put_account(&out, i, users, user_count, layout->has_quiet_mirrors);
     }
     strbuf_put(&out, "}\nsystem_account: SYS\n");
-    enum fs_status status = dir_write_text(layout->dir, CREDENTIALS_CONF, &out, err);
-    for (size_t i = 0; i < user_count && status == ST_OK; i++) {
+    TRY(dir_write_text(layout->dir, CREDENTIALS_CONF, &out, err));
+    for (size_t i = 0; i < user_count; i++) {
         char name[32];
         (void)snprintf(name, sizeof(name), "password.%s", users[i].name);
-        status = dir_write(layout->dir, name, users[i].name, strlen(users[i].name), err);
+        TRY(dir_write(layout->dir, name, users[i].name, strlen(users[i].name), err));
     }
-    return status;
+    return ST_OK;
 }

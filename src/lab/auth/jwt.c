@@ -66,9 +66,8 @@ void jwt_put(struct strbuf *out, const struct jwt_key *issuer, const char *subje
     uint8_t signature[SIGNATURE_BYTES] = {0};
     char id[KEY_TEXT_LENGTH(SHA256_DIGEST_LENGTH) + 1];
     size_t start = out->length;
-    struct strbuf claims;
 
-    strbuf_init(&claims, alloc_heap());
+    TEXT_BUF(claims);
     struct json_out json = json_out_object(&claims);
     json_int(&json, "iat", clock_wall_ns() / NS_PER_S);
     json_text(&json, "iss", issuer->public);
@@ -87,5 +86,4 @@ void jwt_put(struct strbuf *out, const struct jwt_key *issuer, const char *subje
     strbuf_put_char(out, '.');
     base64_put(out, signature, sizeof(signature), BASE64_URL_UNPADDED);
     out->has_failed = out->has_failed || !is_made || claims.has_failed || nats->has_failed;
-    strbuf_destroy(&claims);
 }

@@ -57,28 +57,25 @@ static bool read_run(int dir_fd, const char *name, struct audit_run *run)
 enum fs_status audit_runs_read(const char *dir, struct audit_run runs[AUDIT_RUNS], size_t *count,
                                struct err *err)
 {
-    enum fs_status status = ST_OK;
-    DIR *folder = opendir(dir);
+    AUTO(closedir_at) DIR *folder = opendir(dir);
     const struct dirent *entry = NULL;
     *count = 0;
     if (folder == NULL) {
         return errno == ENOENT ? ST_OK : err_set_errno(err, ST_IO, errno, "%s", dir);
     }
-    while (status == ST_OK && (entry = readdir(folder)) != NULL) {
+    while ((entry = readdir(folder)) != NULL) {
         if (entry->d_name[0] == '.') {
             continue;
         }
         if (*count == AUDIT_RUNS) {
-            status =
-                err_set(err, ST_REFUSED, "%s: more than %d runs of the worker", dir, AUDIT_RUNS);
+            return err_set(err, ST_REFUSED, "%s: more than %d runs of the worker", dir, AUDIT_RUNS);
         } else if (!read_run(dirfd(folder), entry->d_name, &runs[*count])) {
-            status = err_set(err, ST_IO, "%s/%s: cannot be read", dir, entry->d_name);
+            return err_set(err, ST_IO, "%s/%s: cannot be read", dir, entry->d_name);
         } else {
             (*count)++;
         }
     }
-    closedir(folder);
-    return status;
+    return ST_OK;
 }
 
 void audit_runs_free(struct audit_run *runs, size_t count)

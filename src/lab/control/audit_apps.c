@@ -60,7 +60,9 @@ static natsStatus read_queue(jsCtx *js, struct strbuf *ids)
     jsConsumerInfo *consumer = NULL;
     jsStreamInfo *stream = NULL;
     natsStatus status = js_GetConsumerInfo(&consumer, js, worker->stream, worker->name, NULL, NULL);
-    status = status == NATS_OK ? js_GetStreamInfo(&stream, js, worker->stream, NULL, NULL) : status;
+    if (status == NATS_OK) {
+        status = js_GetStreamInfo(&stream, js, worker->stream, NULL, NULL);
+    }
     uint64_t seq = status == NATS_OK ? consumer->AckFloor.Stream + 1 : 0;
     if (status == NATS_OK && seq < stream->State.FirstSeq) {
         seq = stream->State.FirstSeq;
@@ -77,27 +79,30 @@ static natsStatus read_queue(jsCtx *js, struct strbuf *ids)
     }
     jsStreamInfo_Destroy(stream);
     jsConsumerInfo_Destroy(consumer);
-    return status == NATS_OK && ids->has_failed ? NATS_NO_MEMORY : status;
+    RETURN_UNLESS(natsStatus, NATS_OK, status);
+    return ids->has_failed ? NATS_NO_MEMORY : NATS_OK;
 }
 
 static enum fs_status audit_jobs(jsCtx *js, const char *apps_dir, struct audit_jobs *out,
                                  struct err *err)
 {
     struct audit_run runs[AUDIT_RUNS];
-    struct strbuf queued, finished;
     char path[FILE_PATH_BYTES];
     size_t count = 0;
-    strbuf_init(&queued, alloc_heap());
-    strbuf_init(&finished, alloc_heap());
+    TEXT_BUF(queued);
+    TEXT_BUF(finished);
     enum fs_status status = path_join(path, sizeof path, apps_dir, WORKER_JOBS_ACKED, err);
-    status = status == ST_OK ? audit_runs_read(path, runs, &count, err) : status;
+    if (status == ST_OK) {
+        status = audit_runs_read(path, runs, &count, err);
+    }
     natsStatus read = status == ST_OK ? read_queue(js, &queued) : NATS_OK;
     if (read != NATS_OK) {
         status = err_set(err, ST_IO, "cannot read the work queue %s: %s",
                          lab_work_queue.origins[0].stream, natsStatus_GetText(read));
     }
-    status = status == ST_OK ? path_join(path, sizeof path, apps_dir, WORKER_JOBS_FINISHED, err)
-                             : status;
+    if (status == ST_OK) {
+        status = path_join(path, sizeof path, apps_dir, WORKER_JOBS_FINISHED, err);
+    }
     if (status == ST_OK && count > 0 &&
         file_read(path, FILE_REGULAR, FINISHED_BYTES_MAX, &finished, NULL) != ST_OK) {
         status = err_set_errno(err, ST_IO, errno, "cannot read %s", path);
@@ -106,8 +111,6 @@ static enum fs_status audit_jobs(jsCtx *js, const char *apps_dir, struct audit_j
         audit_jobs_add_up(runs, count, finished.text, queued.text, out);
     }
     audit_runs_free(runs, count);
-    strbuf_destroy(&finished);
-    strbuf_destroy(&queued);
     return status;
 }
 
@@ -170,11 +173,10 @@ enum fs_status audit_apps_read(natsConnection *nc, jsCtx *js, const char *lab_di
 {
     char dir[FILE_PATH_BYTES];
     *out = (struct audit_apps){.is_present = true};
-    enum fs_status status = path_join(dir, sizeof dir, lab_dir, WORKER_APPS_FOLDER, err);
-    status = status == ST_OK ? audit_jobs(js, dir, &out->jobs, err) : status;
-    status = status == ST_OK ? audit_bucket(nc, &bucket_client_kv, dir, &out->kv, err) : status;
-    return status == ST_OK ? audit_bucket(nc, &bucket_client_objects, dir, &out->objects, err)
-                           : status;
+    TRY(path_join(dir, sizeof dir, lab_dir, WORKER_APPS_FOLDER, err));
+    TRY(audit_jobs(js, dir, &out->jobs, err));
+    TRY(audit_bucket(nc, &bucket_client_kv, dir, &out->kv, err));
+    return audit_bucket(nc, &bucket_client_objects, dir, &out->objects, err);
 }
 
 static uint64_t count_bucket_failures(const struct audit_bucket *bucket)

@@ -107,7 +107,9 @@ static enum fs_status read_stream(struct audit *audit, const char *stream, const
             status = count_message(audit, msg, number, last_seq, &is_last);
         }
     }
-    status = status == NATS_OK ? delete_consumer(audit, stream, sub) : status;
+    if (status == NATS_OK) {
+        status = delete_consumer(audit, stream, sub);
+    }
     return status == NATS_OK ? ST_OK : fail(audit, stream, status);
 }
 
@@ -190,7 +192,8 @@ static enum fs_status audit_stream(struct audit *audit, const jsStreamInfo *info
 {
     enum fs_status status = put_stream(audit, info);
     audit->has_work_queue |= has_subject(info->Config, lab_work_queue.origins[0].subject);
-    for (size_t i = 0; i < audit->account->origin_count && status == ST_OK; i++) {
+    TRY(status);
+    for (size_t i = 0; i < audit->account->origin_count; i++) {
         const char *subject = audit->account->origins[i].subject;
         bool is_wanted = audit->in_mirrors
                              ? is_standby_mirror(info, audit->account->origins[i].stream)
@@ -202,10 +205,10 @@ static enum fs_status audit_stream(struct audit *audit, const jsStreamInfo *info
         }
         audit->is_read[i] |= is_wanted;
         if (info->State.Msgs > 0 && is_wanted) {
-            status = read_stream(audit, info->Config->Name, subject, info->State.LastSeq);
+            TRY(read_stream(audit, info->Config->Name, subject, info->State.LastSeq));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 static bool is_farshore_stream(const char *name)
@@ -281,14 +284,15 @@ static enum fs_status audit_domains(struct audit *audit, const struct lab_layout
         }
         disconnect(audit);
     }
-    if (status == ST_OK && reached != NATS_OK) {
+    TRY(status);
+    if (reached != NATS_OK) {
         return fail(audit, "no server of the lab", reached);
     }
-    return status == ST_OK && apps != NULL && !apps->is_present
+    return apps != NULL && !apps->is_present
                ? err_set(audit->err, ST_IO,
                          "no region that responds accepts writes to the work queue %s",
                          lab_work_queue.origins[0].stream)
-               : status;
+               : ST_OK;
 }
 
 /* Write the sum, and close the object. */
@@ -328,16 +332,13 @@ enum fs_status audit_lab(const char *dir, bool in_mirrors, struct audit_sum *sum
     struct audit_sum sums[LAB_ACCOUNTS_MAX];
     struct lab_layout layout = {.dir = ""};
     char found[LAB_PATH_BYTES];
-    enum fs_status status = up_resolve_dir(dir, found, sizeof found, err);
-    status = status == ST_OK ? layout_load(found, &layout, err) : status;
+    TRY(up_resolve_dir(dir, found, sizeof found, err));
+    TRY(layout_load(found, &layout, err));
     int count = layout_account_count(&layout);
     struct json_out out = json_out_object(json);
     json_open(&out, "streams", '[');
-    for (int i = 0; i < count && status == ST_OK; i++) {
-        status = audit_account(&layout, i, in_mirrors, &sums[i], apps, &out, err);
-    }
-    if (status != ST_OK) {
-        return status;
+    for (int i = 0; i < count; i++) {
+        TRY(audit_account(&layout, i, in_mirrors, &sums[i], apps, &out, err));
     }
     *sum = (struct audit_sum){.acked = 0};
     json_close(&out, ']');

@@ -26,7 +26,7 @@ static void remove_name(const char *dir, const char *prefix, const char *name, c
         char whole[64];
         (void)snprintf(whole, sizeof(whole), "%s%s%s%s", prefix, name, suffix, endings[i]);
         enum fs_status status = dir_remove_tree(dir, whole, err);
-        *first = *first == ST_OK ? status : *first;
+        *first = status_first(*first, status);
     }
 }
 

@@ -81,24 +81,20 @@ bool client_wait(int fd, short events, int64_t until_ms)
 
 static enum fs_status send_line(int fd, const char *request, int64_t until_ms, struct err *err)
 {
-    struct strbuf line;
     size_t sent = 0;
-    enum fs_status status = ST_OK;
-
-    strbuf_init(&line, alloc_heap());
+    TEXT_BUF(line);
     strbuf_printf(&line, "%s\n", request);
-    while (status == ST_OK && sent < line.length) {
+    while (sent < line.length) {
         ssize_t count = send(fd, line.text + sent, line.length - sent, MSG_NOSIGNAL);
         if (count > 0) {
             sent += (size_t)count;
         } else if (errno != EAGAIN && errno != EINTR) {
-            status = err_set_errno(err, ST_IO, errno, "the lab closed the connection");
+            return err_set_errno(err, ST_IO, errno, "the lab closed the connection");
         } else if (!client_wait(fd, POLLOUT, until_ms)) {
-            status = err_set(err, ST_TIMEOUT, "cannot send the request to the lab");
+            return err_set(err, ST_TIMEOUT, "cannot send the request to the lab");
         }
     }
-    strbuf_destroy(&line);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status receive_line(int fd, int64_t until_ms, struct strbuf *answer, struct err *err)
@@ -117,9 +113,7 @@ static enum fs_status receive_line(int fd, int64_t until_ms, struct strbuf *answ
             return err_set(err, ST_IO, "the lab closed the connection");
         }
         strbuf_put_bytes(answer, part, (size_t)count);
-        if (answer->has_failed) {
-            return err_set(err, ST_NO_MEMORY, "out of memory");
-        }
+        TRY(strbuf_check(answer, err));
     }
     answer->text[--answer->length] = '\0';
     return ST_OK;
@@ -130,10 +124,7 @@ static enum fs_status read_answer(int fd, int64_t until_ms, struct strbuf *answe
     uint64_t code = 0;
 
     strbuf_reset(answer);
-    enum fs_status status = receive_line(fd, until_ms, answer, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(receive_line(fd, until_ms, answer, err));
     if (strncmp(answer->text, "ok ", 3) == 0) {
         memmove(answer->text, answer->text + 3, answer->length - 2);
         answer->length -= 3;
@@ -158,7 +149,7 @@ enum fs_status client_request(int fd, const char *request, int timeout_ms, struc
                               struct err *err)
 {
     int64_t until_ms = clock_mono_ms() + timeout_ms;
-    enum fs_status status = send_line(fd, request, until_ms, err);
+    TRY(send_line(fd, request, until_ms, err));
 
-    return status == ST_OK ? read_answer(fd, until_ms, answer, err) : status;
+    return read_answer(fd, until_ms, answer, err);
 }

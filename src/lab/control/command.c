@@ -391,10 +391,9 @@ static int run_secrets(const struct args *args)
     struct lab_layout layout = {.dir = ""};
     struct err err = {.status = ST_OK};
     char dir[LAB_PATH_BYTES];
-    char *status = NULL;
+    AUTO_FREE char *status = NULL;
     bool is_running = lab_status(args->lab.dir, &status, &err) == ST_OK;
 
-    free(status);
     if (!is_running || up_resolve_dir(args->lab.dir, dir, sizeof(dir), &err) != ST_OK ||
         layout_load(dir, &layout, &err) != ST_OK ||
         lab_secrets_command(&layout, args->rotate, args->is_json, &err) != ST_OK) {

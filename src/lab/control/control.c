@@ -118,11 +118,10 @@ static void put_response(struct control_client *client, enum fs_status status, c
 static void handle_fault(struct control_client *client, int count, const char *const *words)
 {
     struct fault fault;
-    struct strbuf reply;
     struct err err = {.status = ST_OK};
     enum fs_status status = fault_parse(&client->supervisor->layout, count, words, &fault, &err);
 
-    strbuf_init(&reply, alloc_heap());
+    TEXT_BUF(reply);
     if (status == ST_OK) {
         status = inject_fault(client->supervisor, &fault, &reply, &err);
     }
@@ -132,18 +131,14 @@ static void handle_fault(struct control_client *client, int count, const char *c
     } else {
         put_response(client, status, status == ST_OK ? reply.text : err.text);
     }
-    strbuf_destroy(&reply);
 }
 
 static void handle_status(struct control_client *client)
 {
-    struct strbuf json;
-
-    strbuf_init(&json, alloc_heap());
+    TEXT_BUF(json);
     report_status(client->supervisor, &json);
     put_response(client, json.has_failed ? ST_NO_MEMORY : ST_OK,
                  json.has_failed ? "out of memory" : json.text);
-    strbuf_destroy(&json);
 }
 
 static void handle_words(struct control_client *client, int count, const char *const *words)
@@ -199,13 +194,11 @@ static void handle_line(struct control_client *client, char *line)
     handle_words(client, count, words);
 }
 
-static void on_readable(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_readable(struct ev_loop *, ev_io *watcher, int)
 {
     struct control_client *client = watcher->data;
     char *end;
 
-    (void)loop;
-    (void)events;
     ssize_t count = recv(client->fd, client->line + client->used,
                          sizeof(client->line) - 1 - client->used, MSG_DONTWAIT);
     if (count < 0 && (errno == EAGAIN || errno == EINTR)) {
@@ -228,10 +221,8 @@ static void on_readable(struct ev_loop *loop, ev_io *watcher, int events)
     }
 }
 
-static void on_writable(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_writable(struct ev_loop *, ev_io *watcher, int)
 {
-    (void)loop;
-    (void)events;
     if (!client_flush(watcher->data)) {
         client_close(watcher->data);
     }
@@ -258,13 +249,11 @@ static void client_open(struct supervisor *supervisor, int fd, bool is_starter)
     supervisor->clients = client;
 }
 
-static void on_accept(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_accept(struct ev_loop *, ev_io *watcher, int)
 {
     struct supervisor *supervisor = watcher->data;
     int count = 0;
 
-    (void)loop;
-    (void)events;
     int fd = system_accept(supervisor->listen_fd);
     if (fd < 0) {
         return;
@@ -284,9 +273,9 @@ enum fs_status control_open(struct supervisor *supervisor, int holder_fd, struct
     struct client_address address;
 
     supervisor->listen_fd = system_socket_nonblocking(AF_UNIX, SOCK_STREAM, 0);
-    enum fs_status status = client_address_open(&address, supervisor->layout.dir, err);
-    if (status != ST_OK || supervisor->listen_fd < 0) {
-        return status != ST_OK ? status : err_set_errno(err, ST_IO, errno, "control socket");
+    TRY(client_address_open(&address, supervisor->layout.dir, err));
+    if (supervisor->listen_fd < 0) {
+        return err_set_errno(err, ST_IO, errno, "control socket");
     }
     (void)unlinkat(address.dir_fd, "control.sock", 0);
     mode_t before = umask(0177);

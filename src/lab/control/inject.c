@@ -235,15 +235,13 @@ static void on_disk_done(void *context, struct disk *disk, enum fs_status status
 {
     struct supervisor *supervisor = context;
     int region = (int)(disk - supervisor->disks);
-    struct strbuf reply;
 
-    strbuf_init(&reply, alloc_heap());
+    TEXT_BUF(reply);
     if (status == ST_OK) {
         strbuf_printf(&reply, "disk of %s: %s", supervisor->layout.regions[region].name,
                       disk->is_full ? "full" : "has free space again");
     }
     control_disk_done(supervisor, region, status, status == ST_OK ? reply.text : text);
-    strbuf_destroy(&reply);
 }
 
 static enum fs_status inject_disk(struct supervisor *supervisor, const struct fault *fault,

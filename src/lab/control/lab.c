@@ -51,41 +51,30 @@ static enum fs_status request(const char *wanted_dir, const char *text, int time
 {
     char dir[LAB_PATH_BYTES];
     int fd = -1;
-    enum fs_status status = up_resolve_dir(wanted_dir, dir, sizeof(dir), err);
+    TRY(up_resolve_dir(wanted_dir, dir, sizeof(dir), err));
 
-    if (status == ST_OK) {
-        status = connect_in_time(dir, timeout_ms, &fd, err);
-    }
-    if (status == ST_OK) {
-        status = client_request(fd, text, timeout_ms, answer, err);
-        close(fd);
-    }
+    TRY(connect_in_time(dir, timeout_ms, &fd, err));
+    enum fs_status status = client_request(fd, text, timeout_ms, answer, err);
+    close(fd);
     return status;
 }
 
 static enum fs_status send_fault(const char *dir, int argc, const char *const *argv, char *reply,
                                  size_t reply_bytes, struct err *err)
 {
-    struct strbuf text;
-    struct strbuf answer;
-
-    strbuf_init(&text, alloc_heap());
-    strbuf_init(&answer, alloc_heap());
+    TEXT_BUF(text);
+    TEXT_BUF(answer);
     strbuf_put(&text, "fault");
     for (int i = 0; i < argc; i++) {
         strbuf_put_char(&text, ' ');
         strbuf_put(&text, argv[i]);
     }
-    enum fs_status status =
-        text.length > 500 || !text_is_clean(text.text, text.length)
-            ? err_set(err, ST_INVALID, "a fault must be a few words of plain ASCII")
-            : request(dir, text.text, REQUEST_MS, &answer, err);
-    if (status == ST_OK) {
-        (void)text_clean(reply, reply_bytes, answer.text, answer.length);
+    if (text.length > 500 || !text_is_clean(text.text, text.length)) {
+        return err_set(err, ST_INVALID, "a fault must be a few words of plain ASCII");
     }
-    strbuf_destroy(&text);
-    strbuf_destroy(&answer);
-    return status;
+    TRY(request(dir, text.text, REQUEST_MS, &answer, err));
+    (void)text_clean(reply, reply_bytes, answer.text, answer.length);
+    return ST_OK;
 }
 
 #define CRASH_STALL_NS (2 * NS_PER_S) /* too short to count as a partition */
@@ -97,13 +86,11 @@ static enum fs_status crash(const char *dir, const char *const *argv, char *repl
     static const char *const stall[] = {"stall", "rg1-rg2"}, *const cut[] = {"cut", "rg1-rg2"},
                              *const heal[] = {"heal", "rg1-rg2"};
     char unused[ERR_TEXT_BYTES];
-    enum fs_status status = send_fault(dir, 2, stall, unused, sizeof(unused), err);
-    if (status == ST_OK) {
-        (void)clock_sleep_ns(CRASH_STALL_NS);
-        status = send_fault(dir, 2, argv, reply, reply_bytes, err);
-    }
-    status = status == ST_OK ? send_fault(dir, 2, cut, unused, sizeof(unused), err) : status;
-    return status == ST_OK ? send_fault(dir, 2, heal, unused, sizeof(unused), err) : status;
+    TRY(send_fault(dir, 2, stall, unused, sizeof(unused), err));
+    (void)clock_sleep_ns(CRASH_STALL_NS);
+    TRY(send_fault(dir, 2, argv, reply, reply_bytes, err));
+    TRY(send_fault(dir, 2, cut, unused, sizeof(unused), err));
+    return send_fault(dir, 2, heal, unused, sizeof(unused), err);
 }
 
 enum fs_status lab_fault(const char *dir, int argc, const char *const *argv, char *reply,
@@ -118,19 +105,14 @@ enum fs_status lab_fault(const char *dir, int argc, const char *const *argv, cha
 
 enum fs_status lab_status(const char *dir, char **json_out, struct err *err)
 {
-    struct strbuf answer;
-
     *json_out = NULL;
-    strbuf_init(&answer, alloc_heap());
-    enum fs_status status = request(dir, "status", REQUEST_MS, &answer, err);
-    if (status == ST_OK) {
-        *json_out = strdup(answer.text);
-        if (*json_out == NULL) {
-            status = err_set(err, ST_NO_MEMORY, "out of memory");
-        }
+    TEXT_BUF(answer);
+    TRY(request(dir, "status", REQUEST_MS, &answer, err));
+    *json_out = strdup(answer.text);
+    if (*json_out == NULL) {
+        return err_no_memory(err);
     }
-    strbuf_destroy(&answer);
-    return status;
+    return ST_OK;
 }
 
 /* Kill the recorded processes that still run, and wait for them. */
@@ -155,7 +137,6 @@ static enum fs_status kill_processes(const struct process_id *ids, int count, bo
 /* Request a clean shutdown. The caller reads the processes again, as one may start meanwhile. */
 static int request_shutdown(const char *dir, struct process_id *ids, bool *was_running)
 {
-    struct strbuf answer;
     int fd = -1;
     int count = process_load(dir, ids, PROCESS_MAX);
 
@@ -163,9 +144,8 @@ static int request_shutdown(const char *dir, struct process_id *ids, bool *was_r
         return count;
     }
     *was_running = true;
-    strbuf_init(&answer, alloc_heap());
+    TEXT_BUF(answer);
     (void)client_request(fd, "down", DOWN_MS, &answer, NULL);
-    strbuf_destroy(&answer);
     close(fd);
     for (int i = 0; i < count; i++) {
         if (strcmp(ids[i].name, "supervisor") == 0) {
@@ -206,7 +186,9 @@ enum fs_status lab_down(const char *wanted_dir, bool *was_running, struct err *e
         if (status == ST_OK && dir_has(dir, "lab.conf")) {
             count = process_load(dir, ids, PROCESS_MAX);
             status = kill_processes(ids, count, &is_any, err);
-            status = status == ST_OK ? clean_dir(dir, err) : status;
+            if (status == ST_OK) {
+                status = clean_dir(dir, err);
+            }
         }
         if (lock_fd >= 0) {
             close(lock_fd);

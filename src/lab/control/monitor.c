@@ -18,7 +18,7 @@
 bool monitor_get(int port, const char *path, int timeout_ms, struct strbuf *out)
 {
     char url[1024];
-    struct http_call_answer answer = {0};
+    AUTO(http_call_end) struct http_call_answer answer = {0};
     const struct http_call_request request = {.method = "GET",
                                               .url = url,
                                               .timeout_ns = timeout_ms * NS_PER_MS,
@@ -29,7 +29,6 @@ bool monitor_get(int port, const char *path, int timeout_ms, struct strbuf *out)
                  answer.status == 200;
     strbuf_reset(out);
     strbuf_put_bytes(out, answer.body.text, is_ok ? answer.body.length : 0);
-    http_call_end(&answer);
     return is_ok && !out->has_failed;
 }
 
@@ -44,26 +43,22 @@ static struct json_span get_json(const struct lab_layout *layout, int node, cons
 
 int monitor_listening(const struct lab_layout *layout)
 {
-    struct strbuf body;
     int count = 0;
 
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     for (int i = 0; i < layout->node_count; i++) {
         count +=
             monitor_get(layout_node_port(layout, i, LAB_PORT_MONITOR), "/varz", REQUEST_MS, &body)
                 ? 1
                 : 0;
     }
-    strbuf_destroy(&body);
     return count;
 }
 
 /* Read the meta group as this node reports it. False unless the node is the leader. */
 static bool meta_of(const struct lab_layout *layout, int node, int *size, int *current)
 {
-    struct strbuf body;
-
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_span meta = json_get(get_json(layout, node, "/jsz", &body), "meta_cluster");
     bool is_leader = json_is_text(meta, "leader", layout->nodes[node].name);
     *size = (int)json_u64(meta, "cluster_size");
@@ -71,7 +66,6 @@ static bool meta_of(const struct lab_layout *layout, int node, int *size, int *c
     for (struct json_list replicas = json_list(meta, "replicas"); json_list_object(&replicas);) {
         *current += json_is_true(replicas.item, "current") ? 1 : 0;
     }
-    strbuf_destroy(&body);
     return is_leader;
 }
 
@@ -124,10 +118,9 @@ static bool lists_replica(struct json_span meta, const char *name)
 
 int monitor_find_unlisted(const struct lab_layout *layout)
 {
-    struct strbuf body;
     int unlisted = -1;
 
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     for (int leader = 0; leader < layout->node_count && unlisted < 0; leader++) {
         struct json_span meta = json_get(get_json(layout, leader, "/jsz", &body), "meta_cluster");
         bool is_leader = json_is_text(meta, "leader", layout->nodes[leader].name);
@@ -137,16 +130,14 @@ int monitor_find_unlisted(const struct lab_layout *layout)
             unlisted = i == leader || lists_replica(meta, layout->nodes[i].name) ? -1 : i;
         }
     }
-    strbuf_destroy(&body);
     return unlisted;
 }
 
 int monitor_find_unlinked(const struct lab_layout *layout)
 {
-    struct strbuf body;
     int unlinked = -1;
 
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     for (int i = 0; i < layout->node_count && unlinked < 0; i++) {
         if (layout->nodes[i].region != layout_hub(layout) &&
             json_u64(get_json(layout, i, "/leafz", &body), "leafnodes") <
@@ -154,7 +145,6 @@ int monitor_find_unlinked(const struct lab_layout *layout)
             unlinked = i;
         }
     }
-    strbuf_destroy(&body);
     return unlinked;
 }
 
@@ -194,14 +184,12 @@ static bool has_mirrors(const struct lab_layout *layout, int number, bool is_mes
         most[i] = -1;
     }
     for (int n = 0; n < region->node_count; n++) {
-        struct strbuf body;
-        strbuf_init(&body, alloc_heap());
+        TEXT_BUF(body);
         struct json_span json = get_json(layout, region->first_node + n, path, &body);
         for (size_t i = 0; i < count; i++) {
             int64_t messages = messages_of(json, mirrors[i]);
             most[i] = messages > most[i] ? messages : most[i];
         }
-        strbuf_destroy(&body);
     }
     for (size_t i = 0; i < count; i++) {
         if (most[i] < (is_message_wanted ? 1 : 0)) {

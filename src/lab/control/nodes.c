@@ -24,12 +24,10 @@
 #define WATCHER_EXIT_MS 5000
 #define GATE_WAIT "5s" /* for another region to answer */
 
-static void on_grace_over(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_grace_over(struct ev_loop *, ev_timer *timer, int)
 {
     const struct supervised_node *node = timer->data;
 
-    (void)loop;
-    (void)events;
     (void)process_signal(&node->process, SIGKILL);
 }
 
@@ -79,8 +77,8 @@ static enum fs_status spawn_nats(struct supervisor *supervisor, int index, bool 
     if (is_watcher) {
         return process_spawn(&spawn, "watcher", &node->watcher, err);
     }
-    enum fs_status status = server_config_write(layout, index, store, err);
-    return status == ST_OK ? process_spawn(&spawn, name, &node->process, err) : status;
+    TRY(server_config_write(layout, index, store, err));
+    return process_spawn(&spawn, name, &node->process, err);
 }
 
 /* The wait is short, and ends before the store is wiped or gets another watcher. The loop reaps the
@@ -141,7 +139,7 @@ static enum fs_status launch(struct supervisor *supervisor, int index, bool is_g
     return ST_OK;
 }
 
-static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events)
+static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int)
 {
     struct supervised_node *node = watcher->data;
     struct supervisor *supervisor = node->supervisor;
@@ -150,7 +148,6 @@ static void on_exit_of_node(struct ev_loop *loop, ev_child *watcher, int events)
     bool was_frozen = node->state == NODE_FROZEN;
     struct err err = {.status = ST_OK};
 
-    (void)events;
     ev_child_stop(loop, watcher);
     ev_timer_stop(loop, &node->grace);
     node->state = node->is_ending ? NODE_STOPPED : NODE_EXITED;
@@ -192,20 +189,13 @@ enum fs_status node_start(struct supervisor *supervisor, int index, struct err *
         return ST_OK;
     }
     if (node->is_wipe_wanted) {
-        enum fs_status status =
-            dir_remove_tree(supervisor->disks[place->region].store, place->name, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(dir_remove_tree(supervisor->disks[place->region].store, place->name, err));
         node->is_wipe_wanted = false;
     }
-    enum fs_status status =
-        layout_is_watched(&supervisor->layout, index) && !process_is_alive(&node->watcher)
-            ? spawn_nats(supervisor, index, true, err)
-            : ST_OK;
-    return status == ST_OK
-               ? launch(supervisor, index, layout_is_gated(&supervisor->layout, index), err)
-               : status;
+    if (layout_is_watched(&supervisor->layout, index) && !process_is_alive(&node->watcher)) {
+        TRY(spawn_nats(supervisor, index, true, err));
+    }
+    return launch(supervisor, index, layout_is_gated(&supervisor->layout, index), err);
 }
 
 void node_end(struct supervisor *supervisor, int index, int signal_number)

@@ -23,12 +23,10 @@
 
 static void start_observer(struct supervisor *supervisor);
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
     struct supervisor *supervisor = timer->data;
 
-    (void)loop;
-    (void)events;
     if (supervisor->is_ending) {
         (void)process_signal(&supervisor->observer.process, SIGKILL);
     } else {
@@ -36,12 +34,11 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     }
 }
 
-static void on_ended(struct ev_loop *loop, ev_child *watcher, int events)
+static void on_ended(struct ev_loop *loop, ev_child *watcher, int)
 {
     struct supervisor *supervisor = watcher->data;
     struct supervised_observer *observer = &supervisor->observer;
 
-    (void)events;
     ev_child_stop(loop, watcher);
     ev_timer_stop(loop, &observer->timer);
     memset(&observer->process, 0, sizeof(observer->process));

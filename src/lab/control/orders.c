@@ -21,7 +21,6 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/lab/lab.h"
@@ -281,8 +280,7 @@ static enum fs_status drain(natsConnection *nc, const char *consumer, struct err
 /* True if the server answers, and has neither of the two old streams. */
 static bool has_no_old_stream(const struct lab_layout *layout, int node)
 {
-    struct strbuf jsz;
-    strbuf_init(&jsz, alloc_heap());
+    TEXT_BUF(jsz);
     bool is_clean = monitor_get(layout_node_port(layout, node, LAB_PORT_MONITOR),
                                 "/jsz?accounts=true&streams=true", PATIENT_MS, &jsz);
     for (struct json_list accounts = json_list(json_span_buf(&jsz), "account_details");
@@ -293,7 +291,6 @@ static bool has_no_old_stream(const struct lab_layout *layout, int node)
                        !json_is_text(all.item, "name", LAB_LOCKS_STREAM);
         }
     }
-    strbuf_destroy(&jsz);
     return is_clean;
 }
 
@@ -362,21 +359,24 @@ static enum fs_status run_return(const struct lab_layout *layout, natsConnection
         status = thread_start(&clients[started].thread, run_client, &clients[started], err);
         started += status == ST_OK ? 1 : 0;
     }
-    status = status == ST_OK ? start_region(layout, err) : status;
+    if (status == ST_OK) {
+        status = start_region(layout, err);
+    }
     for (size_t i = 0; i < started; i++) {
         clients[i].should_stop = true;
         (void)pthread_join(clients[i].thread, NULL);
     }
-    return status == ST_OK ? put_harm(nc, clients, started, out, err) : status;
+    TRY(status);
+    return put_harm(nc, clients, started, out, err);
 }
 
 static enum fs_status run_crash(const struct lab_layout *layout, natsConnection *nc,
                                 struct err *err)
 {
-    enum fs_status status = inject(layout, "cut", "rg1-rg2", err);
-    status = status == ST_OK ? create_all(nc, LAB_ORDERS_PREFIX TAIL ".", BACKLOG, err) : status;
-    status = status == ST_OK ? inject(layout, "kill", "rg1", err) : status;
-    return status == ST_OK ? inject(layout, "heal", "rg1-rg2", err) : status;
+    TRY(inject(layout, "cut", "rg1-rg2", err));
+    TRY(create_all(nc, LAB_ORDERS_PREFIX TAIL ".", BACKLOG, err));
+    TRY(inject(layout, "kill", "rg1", err));
+    return inject(layout, "heal", "rg1-rg2", err);
 }
 
 static enum fs_status run_count(natsConnection *nc, struct json_out *out, struct err *err)
@@ -401,7 +401,6 @@ enum fs_status orders_run(const struct lab_layout *layout, const char *job, stru
     bool is_fill = strcmp(job, "fill") == 0, is_crash = strcmp(job, "crash") == 0;
     bool is_return = strcmp(job, "return") == 0;
     natsConnection *nc = NULL;
-    struct strbuf text;
     if (!is_fill && !is_crash && !is_return && strcmp(job, "count") != 0) {
         return err_set(err, ST_INVALID, "orders: expected fill, crash, return or count");
     }
@@ -412,7 +411,7 @@ enum fs_status orders_run(const struct lab_layout *layout, const char *job, stru
     if (connected != NATS_OK) {
         return err_set(err, ST_IO, "orders: cannot connect: %s", natsStatus_GetText(connected));
     }
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     struct json_out out = json_out_object(&text);
     enum fs_status status = is_fill     ? create_all(nc, LAB_ORDERS_PREFIX OLD ".", BACKLOG, err)
                             : is_crash  ? run_crash(layout, nc, err)
@@ -422,7 +421,6 @@ enum fs_status orders_run(const struct lab_layout *layout, const char *job, stru
     if (status == ST_OK) {
         (void)puts(text.text);
     }
-    strbuf_destroy(&text);
     natsConnection_Destroy(nc);
     return status;
 }

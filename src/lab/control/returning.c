@@ -103,7 +103,7 @@ static enum fs_status query_supervisor(const struct return_ctx *return_ctx, char
 /* The state of each of the region's servers; one that is shutting down counts as running. */
 static enum fs_status read_states(const struct return_ctx *return_ctx, enum server_state *states)
 {
-    char *text = NULL;
+    AUTO_FREE char *text = NULL;
     enum fs_status status = query_supervisor(return_ctx, &text);
     for (int i = 0; i < return_ctx->region->node_count; i++) {
         states[i] = SERVER_OFF;
@@ -119,7 +119,6 @@ static enum fs_status read_states(const struct return_ctx *return_ctx, enum serv
                                                                        : SERVER_OFF;
         }
     }
-    free(text);
     return status;
 }
 
@@ -128,9 +127,9 @@ static enum fs_status await_exit(const struct return_ctx *return_ctx, int node)
     enum server_state states[LAB_NODES_MAX];
     int64_t began_ns = clock_mono_ns();
     while (clock_mono_ns() - began_ns < return_ctx->options->wait_ns) {
-        enum fs_status status = read_states(return_ctx, states);
-        if (status != ST_OK || states[node - return_ctx->region->first_node] == SERVER_OFF) {
-            return status;
+        TRY(read_states(return_ctx, states));
+        if (states[node - return_ctx->region->first_node] == SERVER_OFF) {
+            return ST_OK;
         }
         sleep_one_poll();
     }
@@ -180,21 +179,19 @@ static void check_server(struct return_ctx *return_ctx, int node, char text[TEXT
 
 static enum fs_status stop_server(const struct return_ctx *return_ctx, int node)
 {
-    enum fs_status status = send_fault(return_ctx, "term", node);
-    return status == ST_OK ? await_exit(return_ctx, node) : status;
+    TRY(send_fault(return_ctx, "term", node));
+    return await_exit(return_ctx, node);
 }
 
 /* On 2.10.27 the meta leader may stop catching a server up, until that server restarts. */
 static enum fs_status restart_stuck(const struct return_ctx *return_ctx, const char *phase,
                                     int node, int64_t began_ns)
 {
-    enum fs_status status = stop_server(return_ctx, node);
-    status = status == ST_OK ? send_fault(return_ctx, "start", node) : status;
-    if (status == ST_OK) {
-        report_progress(return_ctx, phase, node, true, began_ns,
-                        "it lost contact with the meta group, and was restarted");
-    }
-    return status;
+    TRY(stop_server(return_ctx, node));
+    TRY(send_fault(return_ctx, "start", node));
+    report_progress(return_ctx, phase, node, true, began_ns,
+                    "it lost contact with the meta group, and was restarted");
+    return ST_OK;
 }
 
 /* Wait until the server shows every fence. A timeout is reported as progress; an interruption is
@@ -204,10 +201,7 @@ static enum fs_status await_fences(struct return_ctx *return_ctx, const char *ph
 {
     char missing[TEXT_BYTES];
     for (;;) {
-        enum fs_status status = check_interrupted(return_ctx);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(check_interrupted(return_ctx));
         check_server(return_ctx, node, missing);
         if (missing[0] == '\0') {
             return ST_OK;
@@ -220,10 +214,7 @@ static enum fs_status await_fences(struct return_ctx *return_ctx, const char *ph
         if (may_restart && strcmp(missing, NOT_CURRENT) == 0 &&
             clock_mono_ns() - began_ns > return_ctx->options->wait_ns / 2) {
             may_restart = false;
-            status = restart_stuck(return_ctx, phase, node, began_ns);
-            if (status != ST_OK) {
-                return status;
-            }
+            TRY(restart_stuck(return_ctx, phase, node, began_ns));
         }
         sleep_one_poll();
     }
@@ -236,17 +227,17 @@ static enum fs_status start_alone(struct return_ctx *return_ctx, int node)
 {
     int64_t began_ns = clock_mono_ns();
     enum fs_status status = send_fault(return_ctx, "start", node);
-    status = status == ST_OK ? await_fences(return_ctx, "alone", node, began_ns, true) : status;
+    if (status == ST_OK) {
+        status = await_fences(return_ctx, "alone", node, began_ns, true);
+    }
     if (status == ST_AGAIN) {
         struct return_ctx ending = *return_ctx;
         ending.err = NULL; /* do not overwrite the first error */
         (void)stop_server(&ending, node);
     } else if (status == ST_OK) {
-        status = stop_server(return_ctx, node);
-        if (status == ST_OK) {
-            report_progress(return_ctx, "alone", node, true, began_ns,
-                            "it serves no old stream, and was stopped");
-        }
+        TRY(stop_server(return_ctx, node));
+        report_progress(return_ctx, "alone", node, true, began_ns,
+                        "it serves no old stream, and was stopped");
     }
     return status;
 }
@@ -255,15 +246,13 @@ static enum fs_status start_together(struct return_ctx *return_ctx, const char *
 {
     int64_t began_ns = clock_mono_ns();
     int first = return_ctx->region->first_node;
-    enum fs_status status = send_fault(return_ctx, "start", -1);
-    for (int i = 0; i < return_ctx->region->node_count && status == ST_OK; i++) {
-        status = await_fences(return_ctx, phase, first + i, began_ns, true);
-        if (status == ST_OK) {
-            report_progress(return_ctx, phase, first + i, true, began_ns,
-                            "it runs, and serves no old stream");
-        }
+    TRY(send_fault(return_ctx, "start", -1));
+    for (int i = 0; i < return_ctx->region->node_count; i++) {
+        TRY(await_fences(return_ctx, phase, first + i, began_ns, true));
+        report_progress(return_ctx, phase, first + i, true, began_ns,
+                        "it runs, and serves no old stream");
     }
-    return status;
+    return ST_OK;
 }
 
 /* Remove the meta group's log, so that the server knows no stream. It keeps its peer list. */
@@ -275,36 +264,31 @@ static enum fs_status forget_meta(const struct return_ctx *return_ctx, int node)
     size_t length = 0;
     const char *name = return_ctx->layout.nodes[node].name;
     (void)snprintf(conf, sizeof(conf), "%s.conf", name);
-    enum fs_status status =
-        dir_read(return_ctx->layout.dir, conf, text, sizeof(text), &length, return_ctx->err);
-    char *store = status == ST_OK ? strstr(text, "store_dir: \"") : NULL;
+    TRY(dir_read(return_ctx->layout.dir, conf, text, sizeof(text), &length, return_ctx->err));
+    char *store = strstr(text, "store_dir: \"");
     char *end = store != NULL ? strchr(store + 12, '"') : NULL;
     if (end == NULL) {
-        return status != ST_OK ? status
-                               : err_set(return_ctx->err, ST_INVALID, "%s has no store_dir", conf);
+        return err_set(return_ctx->err, ST_INVALID, "%s has no store_dir", conf);
     }
     *end = '\0';
     (void)snprintf(folder, sizeof(folder), "%s/jetstream/%s/_js_/_meta_", store + 12,
                    layout_account_key(&return_ctx->layout, LAB_SYSTEM_ACCOUNT));
-    status = dir_remove_tree(folder, "msgs", return_ctx->err);
-    return status == ST_OK ? dir_remove_tree(folder, "snapshots", return_ctx->err) : status;
+    TRY(dir_remove_tree(folder, "msgs", return_ctx->err));
+    return dir_remove_tree(folder, "snapshots", return_ctx->err);
 }
 
 static enum fs_status start_without_meta(struct return_ctx *return_ctx)
 {
     int first = return_ctx->region->first_node;
-    enum fs_status status = ST_OK;
-    for (int i = 0; i < return_ctx->region->node_count && status == ST_OK; i++) {
+    for (int i = 0; i < return_ctx->region->node_count; i++) {
         int64_t began_ns = clock_mono_ns();
-        status = check_interrupted(return_ctx);
-        status = status == ST_OK ? stop_server(return_ctx, first + i) : status;
-        status = status == ST_OK ? forget_meta(return_ctx, first + i) : status;
-        if (status == ST_OK) {
-            report_progress(return_ctx, "forget", first + i, true, began_ns,
-                            "its copy of the meta group's state was removed");
-        }
+        TRY(check_interrupted(return_ctx));
+        TRY(stop_server(return_ctx, first + i));
+        TRY(forget_meta(return_ctx, first + i));
+        report_progress(return_ctx, "forget", first + i, true, began_ns,
+                        "its copy of the meta group's state was removed");
     }
-    return status == ST_OK ? start_together(return_ctx, "together") : status;
+    return start_together(return_ctx, "together");
 }
 
 /* Several servers already run: they must know the fences before the others join. */
@@ -312,17 +296,16 @@ static enum fs_status await_running(struct return_ctx *return_ctx, const enum se
 {
     int64_t began_ns = clock_mono_ns();
     int first = return_ctx->region->first_node;
-    enum fs_status status = ST_OK;
     report_progress(
         return_ctx, "late", -1, true, began_ns,
         "the region's servers are already running, so they cannot be started one by one: waiting "
         "for them");
-    for (int i = 0; i < return_ctx->region->node_count && status == ST_OK; i++) {
+    for (int i = 0; i < return_ctx->region->node_count; i++) {
         if (states[i] == SERVER_ON) {
-            status = await_fences(return_ctx, "late", first + i, began_ns, false);
+            TRY(await_fences(return_ctx, "late", first + i, began_ns, false));
         }
     }
-    return status == ST_OK ? start_together(return_ctx, "together") : status;
+    return start_together(return_ctx, "together");
 }
 
 static enum fs_status start_one_by_one(struct return_ctx *return_ctx,
@@ -337,24 +320,23 @@ static enum fs_status start_one_by_one(struct return_ctx *return_ctx,
             }
         }
     }
-    return status == ST_OK ? start_together(return_ctx, "together") : status;
+    TRY(status);
+    return start_together(return_ctx, "together");
 }
 
 /* A frozen server would resume with its old subjects, so it is killed. */
 static enum fs_status kill_frozen(const struct return_ctx *return_ctx, enum server_state *states)
 {
     int first = return_ctx->region->first_node;
-    enum fs_status status = ST_OK;
-    for (int i = 0; i < return_ctx->region->node_count && status == ST_OK; i++) {
+    for (int i = 0; i < return_ctx->region->node_count; i++) {
         if (states[i] == SERVER_FROZEN) {
-            status = send_fault(return_ctx, "kill", first + i);
-            status = status == ST_OK ? await_exit(return_ctx, first + i) : status;
+            TRY(send_fault(return_ctx, "kill", first + i));
+            TRY(await_exit(return_ctx, first + i));
             states[i] = SERVER_OFF;
         }
     }
     /* The region's Kubernetes cluster knows nothing of streams, so it can simply resume. */
-    return status == ST_OK && return_ctx->layout.has_kubernetes ? send_fault(return_ctx, "cont", -1)
-                                                                : status;
+    return return_ctx->layout.has_kubernetes ? send_fault(return_ctx, "cont", -1) : ST_OK;
 }
 
 static enum fs_status restart_region(struct return_ctx *return_ctx)
@@ -363,16 +345,13 @@ static enum fs_status restart_region(struct return_ctx *return_ctx)
     const struct lab_return_options *options = return_ctx->options;
     int running = 0;
     bool is_single = false;
-    enum fs_status status = read_states(return_ctx, states);
-    status = status == ST_OK ? kill_frozen(return_ctx, states) : status;
-    for (int i = 0; status == ST_OK && i < return_ctx->region->node_count; i++) {
+    TRY(read_states(return_ctx, states));
+    TRY(kill_frozen(return_ctx, states));
+    for (int i = 0; i < return_ctx->region->node_count; i++) {
         running += states[i] == SERVER_ON ? 1 : 0;
     }
     for (size_t i = 0; i < options->stream_count; i++) {
         is_single = is_single || options->streams[i].replicas == 1;
-    }
-    if (status != ST_OK) {
-        return status;
     }
     return running > 1 ? await_running(return_ctx, states)
            : is_single ? start_without_meta(return_ctx)
@@ -383,12 +362,11 @@ enum fs_status lab_return(const struct lab_return_options *options, struct err *
 {
     char dir[LAB_PATH_BYTES];
     struct return_ctx return_ctx = {.options = options, .err = err};
-    enum fs_status status = up_resolve_dir(options->dir, dir, sizeof(dir), err);
-    status = status == ST_OK ? layout_load(dir, &return_ctx.layout, err) : status;
-    int region = status == ST_OK ? layout_find_region(&return_ctx.layout, options->region) : -1;
-    if (status != ST_OK || region < 0) {
-        return status != ST_OK ? status
-                               : err_set(err, ST_INVALID, "the lab has no %s", options->region);
+    TRY(up_resolve_dir(options->dir, dir, sizeof(dir), err));
+    TRY(layout_load(dir, &return_ctx.layout, err));
+    int region = layout_find_region(&return_ctx.layout, options->region);
+    if (region < 0) {
+        return err_set(err, ST_INVALID, "the lab has no %s", options->region);
     }
     if (layout_has_domains(&return_ctx.layout)) {
         return err_set(err, ST_UNSUPPORTED,
@@ -398,7 +376,7 @@ enum fs_status lab_return(const struct lab_return_options *options, struct err *
     }
     return_ctx.region = &return_ctx.layout.regions[region];
     strbuf_init(&return_ctx.answer, alloc_heap());
-    status = restart_region(&return_ctx);
+    enum fs_status status = restart_region(&return_ctx);
     strbuf_destroy(&return_ctx.answer);
     return status;
 }

@@ -93,17 +93,16 @@ static enum fs_status open_client_ports(struct supervisor *supervisor, int node,
     int region = layout->nodes[node].region;
     int port = layout_node_port(layout, node, LAB_PORT_WAN_CLIENT);
     int target = layout_node_port(layout, node, LAB_PORT_CLIENT);
-    enum fs_status status =
-        proxy_listen(supervisor->proxy, LOOPBACK, port, layout_here(layout), region, target, err);
+    TRY(proxy_listen(supervisor->proxy, LOOPBACK, port, layout_here(layout), region, target, err));
 
-    for (int from = 0; layout->has_watchers && from < LAB_ENDPOINTS && status == ST_OK; from++) {
+    for (int from = 0; layout->has_watchers && from < LAB_ENDPOINTS; from++) {
         char address[LAB_NAME_BYTES];
         layout_exit_address(from, address);
         if (from != region) {
-            status = proxy_listen(supervisor->proxy, address, port, from, region, target, err);
+            TRY(proxy_listen(supervisor->proxy, address, port, from, region, target, err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* Listen on each region's public address, to which DNS points, for its servers and application. */
@@ -111,51 +110,47 @@ static enum fs_status open_public(struct supervisor *supervisor, struct err *err
 {
     const struct lab_layout *layout = &supervisor->layout;
     int users = layout_users(layout);
-    enum fs_status status = ST_OK;
-
-    for (int i = 0; i < LAB_ENDPOINTS && status == ST_OK; i++) {
+    for (int i = 0; i < LAB_ENDPOINTS; i++) {
         const struct lab_region *region = &layout->regions[i];
         char address[LAB_NAME_BYTES];
         layout_address(i, address);
-        status = proxy_listen(supervisor->proxy, address, layout_public_api_port(layout), users, i,
-                              layout_endpoint_port(layout, i), err);
-        for (int n = 0; n < region->node_count && status == ST_OK; n++) {
-            status = proxy_listen(
-                supervisor->proxy, address, layout_public_port(layout, n), users, i,
-                layout_node_port(layout, region->first_node + n, LAB_PORT_CLIENT), err);
+        TRY(proxy_listen(supervisor->proxy, address, layout_public_api_port(layout), users, i,
+                         layout_endpoint_port(layout, i), err));
+        for (int n = 0; n < region->node_count; n++) {
+            TRY(proxy_listen(supervisor->proxy, address, layout_public_port(layout, n), users, i,
+                             layout_node_port(layout, region->first_node + n, LAB_PORT_CLIENT),
+                             err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status open_proxy(struct supervisor *supervisor, struct err *err)
 {
     const struct lab_layout *layout = &supervisor->layout;
     int here = layout_here(layout);
-    enum fs_status status = ST_OK;
-
     supervisor->proxy =
         proxy_open(supervisor->loop, &supervisor->wan, identify_source, supervisor, err);
     if (supervisor->proxy == NULL) {
         return ST_NO_MEMORY;
     }
-    for (int i = 0; i < layout->node_count && status == ST_OK; i++) {
+    for (int i = 0; i < layout->node_count; i++) {
         int region = layout->nodes[i].region;
-        status = proxy_listen(supervisor->proxy, LOOPBACK,
-                              layout_node_port(layout, i, LAB_PORT_WAN_GATEWAY), PROXY_IDENTIFY,
-                              region, layout_node_port(layout, i, LAB_PORT_GATEWAY), err);
-        status = status == ST_OK ? open_client_ports(supervisor, i, err) : status;
+        TRY(proxy_listen(supervisor->proxy, LOOPBACK,
+                         layout_node_port(layout, i, LAB_PORT_WAN_GATEWAY), PROXY_IDENTIFY, region,
+                         layout_node_port(layout, i, LAB_PORT_GATEWAY), err));
+        TRY(open_client_ports(supervisor, i, err));
     }
-    for (int i = 0; i < LAB_ENDPOINTS && status == ST_OK; i++) {
-        status = proxy_listen(supervisor->proxy, LOOPBACK, layout_endpoint_wan_port(layout, i),
-                              here, i, layout_endpoint_port(layout, i), err);
+    for (int i = 0; i < LAB_ENDPOINTS; i++) {
+        TRY(proxy_listen(supervisor->proxy, LOOPBACK, layout_endpoint_wan_port(layout, i), here, i,
+                         layout_endpoint_port(layout, i), err));
     }
-    for (int i = 0; layout->has_kubernetes && i < LAB_KUBE_REGIONS && status == ST_OK; i++) {
-        status = proxy_listen(supervisor->proxy, LOOPBACK,
-                              layout_kube_port(layout, i, LAB_KUBE_PORT_WAN_API), here, i,
-                              layout_kube_port(layout, i, LAB_KUBE_PORT_API), err);
+    for (int i = 0; layout->has_kubernetes && i < LAB_KUBE_REGIONS; i++) {
+        TRY(proxy_listen(supervisor->proxy, LOOPBACK,
+                         layout_kube_port(layout, i, LAB_KUBE_PORT_WAN_API), here, i,
+                         layout_kube_port(layout, i, LAB_KUBE_PORT_API), err));
     }
-    return status == ST_OK && layout_has_dns(layout) ? open_public(supervisor, err) : status;
+    return layout_has_dns(layout) ? open_public(supervisor, err) : ST_OK;
 }
 
 static enum fs_status open_endpoints(struct supervisor *supervisor, struct err *err)
@@ -202,9 +197,8 @@ void supervisor_child_gone(struct supervisor *supervisor)
     }
 }
 
-static void on_nothing_left(int revents, void *context)
+static void on_nothing_left(int, void *context)
 {
-    (void)revents;
     supervisor_child_gone(context);
 }
 
@@ -223,10 +217,8 @@ void supervisor_end(struct supervisor *supervisor)
     ev_once(supervisor->loop, -1, 0, 0., on_nothing_left, supervisor);
 }
 
-static void on_signal(struct ev_loop *loop, ev_signal *watcher, int events)
+static void on_signal(struct ev_loop *, ev_signal *watcher, int)
 {
-    (void)loop;
-    (void)events;
     supervisor_end(watcher->data);
 }
 
@@ -274,23 +266,17 @@ static enum fs_status supervisor_open(struct supervisor *supervisor, const char 
     supervisor->provision.supervisor = supervisor;
     supervisor->listen_fd = -1;
     supervisor->loop = ev_default_loop(EVFLAG_AUTO);
-    if (status == ST_OK && supervisor->loop == NULL) {
-        status = err_set(err, ST_IO, "no event loop");
+    TRY(status);
+    if (supervisor->loop == NULL) {
+        return err_set(err, ST_IO, "no event loop");
     }
-    if (status == ST_OK) {
-        lab_kube_add_processes(&supervisor->layout);
-        watch_signals(supervisor);
-        raise_limits();
-        supervisor_save_processes(supervisor);
-        status = open_proxy(supervisor, err);
-    }
-    if (status == ST_OK) {
-        status = open_endpoints(supervisor, err);
-    }
-    if (status == ST_OK) {
-        status = open_servers(supervisor, err);
-    }
-    return status;
+    lab_kube_add_processes(&supervisor->layout);
+    watch_signals(supervisor);
+    raise_limits();
+    supervisor_save_processes(supervisor);
+    TRY(open_proxy(supervisor, err));
+    TRY(open_endpoints(supervisor, err));
+    return open_servers(supervisor, err);
 }
 
 static void supervisor_close(struct supervisor *supervisor)

@@ -137,22 +137,22 @@ enum fs_status lab_check_options(const struct lab_options *options, struct err *
 enum fs_status up_write_files(struct lab_layout *layout, struct err *err)
 {
     /* lab.conf comes first, as only a directory that has one is cleaned after a failure. */
-    enum fs_status status = layout_save(layout, err);
+    TRY(layout_save(layout, err));
 
-    if (status == ST_OK && layout->has_operator) {
-        status = credentials_write_operator(layout, err);
-        status = status == ST_OK ? layout_save(layout, err) : status; /* now with the keys */
-    } else if (status == ST_OK) {
-        status = credentials_write_passwords(layout, err);
+    if (layout->has_operator) {
+        TRY(credentials_write_operator(layout, err));
+        TRY(layout_save(layout, err)); /* now with the keys */
+    } else {
+        TRY(credentials_write_passwords(layout, err));
     }
-    if (status == ST_OK && layout->has_tls) {
-        status = certificates_write(layout->dir, err);
+    if (layout->has_tls) {
+        TRY(certificates_write(layout->dir, err));
     }
-    status = status == ST_OK ? client_config_write(layout, err) : status;
-    if (status == ST_OK && layout->has_kubernetes) {
-        status = lab_kube_write_files(layout, err);
+    TRY(client_config_write(layout, err));
+    if (layout->has_kubernetes) {
+        TRY(lab_kube_write_files(layout, err));
     }
-    return status == ST_OK ? client_contexts_write(layout, err) : status;
+    return client_contexts_write(layout, err);
 }
 
 /* ---- starting it ---- */
@@ -191,7 +191,8 @@ static enum fs_status choose_programs(const struct lab_options *options, struct 
                        up->version);
         log_progress(up, text);
     }
-    return status == ST_OK && up->layout.has_kubernetes ? lab_kube_find(&up->layout, err) : status;
+    TRY(status);
+    return up->layout.has_kubernetes ? lab_kube_find(&up->layout, err) : ST_OK;
 }
 
 static enum fs_status choose_ports(const struct lab_options *options, int from, struct up *up,
@@ -225,12 +226,8 @@ static enum fs_status choose_ports(const struct lab_options *options, int from, 
 static enum fs_status claim_dir(struct up *up, struct err *err)
 {
     const char *dir = up->layout.dir;
-    enum fs_status status = dir_make_private(dir, err);
-
-    if (status != ST_OK) {
-        return status;
-    }
-    status = up_lock_dir(dir, &up->lock_fd, NULL);
+    TRY(dir_make_private(dir, err));
+    enum fs_status status = up_lock_dir(dir, &up->lock_fd, NULL);
     if (status == ST_AGAIN) {
         return err_set(err, ST_REFUSED,
                        "a lab already runs in %s; stop it with `farshore lab down --dir '%s'`, or "
@@ -242,19 +239,14 @@ static enum fs_status claim_dir(struct up *up, struct err *err)
     }
     if (dir_has(dir, "lab.conf")) {
         log_progress(up, "removing what an earlier lab left here");
-        status = clean_dir(dir, err);
+        TRY(clean_dir(dir, err));
     } else if (!dir_is_empty_but(dir, "logs")) {
-        status = err_set(err, ST_REFUSED,
-                         "%s is not empty, and is not a lab's directory; use another --dir", dir);
+        return err_set(err, ST_REFUSED,
+                       "%s is not empty, and is not a lab's directory; use another --dir", dir);
     }
-    if (status == ST_OK) {
-        status = dir_remove_tree(dir, "logs", err);
-    }
-    if (status == ST_OK) {
-        char logs[LAB_PATH_BYTES + 8];
-        status = dir_make_below(logs, sizeof(logs), dir, "logs", err);
-    }
-    return status;
+    TRY(dir_remove_tree(dir, "logs", err));
+    char logs[LAB_PATH_BYTES + 8];
+    return dir_make_below(logs, sizeof(logs), dir, "logs", err);
 }
 
 static void daemon_run(const struct up *up, int starter_fd)
@@ -384,11 +376,9 @@ static enum fs_status wait_listening(struct up *up, struct err *err)
     while (monitor_listening(&up->layout) < up->layout.node_count) {
         if (clock_mono_ms() >= until_ms) {
             for (int i = 0; i < up->layout.node_count; i++) {
-                struct strbuf body;
-                strbuf_init(&body, alloc_heap());
+                TEXT_BUF(body);
                 bool is_up = monitor_get(layout_node_port(&up->layout, i, LAB_PORT_MONITOR),
                                          "/varz", 500, &body);
-                strbuf_destroy(&body);
                 if (!is_up) {
                     (void)snprintf(text, sizeof(text), "server %s does not listen",
                                    up->layout.nodes[i].name);
@@ -425,7 +415,8 @@ static enum fs_status restart_server(struct up *up, int node, struct err *err)
     (void)snprintf(text, sizeof(text), "fault kill %s", name);
     enum fs_status status = client_request(up->fd, text, START_MS, &up->answer, err);
     (void)snprintf(text, sizeof(text), "fault start %s", name);
-    return status == ST_OK ? client_request(up->fd, text, START_MS, &up->answer, err) : status;
+    TRY(status);
+    return client_request(up->fd, text, START_MS, &up->answer, err);
 }
 
 static enum fs_status wait_meta(struct up *up, struct err *err)
@@ -444,10 +435,7 @@ static enum fs_status wait_meta(struct up *up, struct err *err)
             last_unlisted = unlisted;
             join_until_ms = clock_mono_ms() + JOIN_MS;
         } else if (unlisted >= 0 && clock_mono_ms() >= join_until_ms && has_send_queue_race(up)) {
-            enum fs_status status = restart_server(up, unlisted, err);
-            if (status != ST_OK) {
-                return status;
-            }
+            TRY(restart_server(up, unlisted, err));
             last_unlisted = -1;
         }
         pause_ms(100);
@@ -520,10 +508,10 @@ static enum fs_status check_kube_processes(struct up *up, struct err *err)
 {
     char name[LAB_NAME_BYTES] = "";
     char text[LAB_NAME_BYTES + 16];
-    enum fs_status status = client_request(up->fd, "status", KUBE_MS, &up->answer, err);
+    TRY(client_request(up->fd, "status", KUBE_MS, &up->answer, err));
 
     for (struct json_list sites = json_list(json_span_buf(&up->answer), "kubernetes");
-         status == ST_OK && json_list_object(&sites);) {
+         json_list_object(&sites);) {
         for (struct json_list all = json_list(sites.item, "processes"); json_list_object(&all);) {
             (void)json_get_text(all.item, "name", name, sizeof(name));
             int node = layout_find_node(&up->layout, name);
@@ -533,7 +521,7 @@ static enum fs_status check_kube_processes(struct up *up, struct err *err)
             }
         }
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status wait_site(struct up *up, const struct lab_kube_site *site,
@@ -559,28 +547,20 @@ static enum fs_status wait_site(struct up *up, const struct lab_kube_site *site,
 /* The first pass prepares each cluster. The second waits for its pods and add-ons. */
 static enum fs_status wait_kubernetes(struct up *up, bool is_first_pass, struct err *err)
 {
-    enum fs_status status = ST_OK;
-
     if (!up->layout.has_kubernetes) {
         return ST_OK;
     }
-    for (int region = 0; region < LAB_KUBE_REGIONS && status == ST_OK; region++) {
-        struct lab_kube_site site;
-        status = lab_kube_site_open(&site, &up->layout, region, err);
-        if (status == ST_OK) {
-            status = wait_site(up, &site, is_first_pass ? lab_kube_api_is_ready : lab_kube_is_ready,
-                               err);
+    for (int region = 0; region < LAB_KUBE_REGIONS; region++) {
+        AUTO(lab_kube_site_close) struct lab_kube_site site = {0};
+        TRY(lab_kube_site_open(&site, &up->layout, region, err));
+        TRY(wait_site(up, &site, is_first_pass ? lab_kube_api_is_ready : lab_kube_is_ready, err));
+        if (is_first_pass) {
+            TRY(lab_kube_prepare(&site, err));
         }
-        if (status == ST_OK && is_first_pass) {
-            status = lab_kube_prepare(&site, err);
-        }
-        lab_kube_site_close(&site);
     }
-    if (status == ST_OK) {
-        log_progress(up, is_first_pass ? "the Kubernetes API servers of rg1 and rg2 are ready"
-                                       : "the Kubernetes workloads are ready");
-    }
-    return status;
+    log_progress(up, is_first_pass ? "the Kubernetes API servers of rg1 and rg2 are ready"
+                                   : "the Kubernetes workloads are ready");
+    return ST_OK;
 }
 
 /* A lab whose observer is late still works, so that is reported and is no failure. */
@@ -596,53 +576,33 @@ static void wait_observer(struct up *up)
 static enum fs_status make_usable(struct up *up, struct err *err)
 {
     char text[160];
-    enum fs_status status = wait_listening(up, err);
+    TRY(wait_listening(up, err));
 
-    if (status == ST_OK) {
-        status = wait_meta(up, err);
+    TRY(wait_meta(up, err));
+    if (layout_has_domains(&up->layout)) {
+        TRY(wait_leaf_nodes(up, err));
     }
-    if (status == ST_OK && layout_has_domains(&up->layout)) {
-        status = wait_leaf_nodes(up, err);
-    }
-    if (status == ST_OK) {
-        status = wait_dns(up, err);
-    }
-    if (status == ST_OK) {
-        status = wait_kubernetes(up, true, err);
-    }
-    if (status == ST_OK) {
-        status = client_request(up->fd, "provision",
-                                PROVISION_MS + PROVISION_STREAM_MS * up->layout.extra_streams,
-                                &up->answer, err);
-    }
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(wait_dns(up, err));
+    TRY(wait_kubernetes(up, true, err));
+    TRY(client_request(up->fd, "provision",
+                       PROVISION_MS + PROVISION_STREAM_MS * up->layout.extra_streams, &up->answer,
+                       err));
     (void)snprintf(text, sizeof(text),
                    "streams, mirrors, consumers and buckets are created (%d additional)",
                    up->layout.extra_streams);
     log_progress(up, text);
-    status = client_request(up->fd, "work", START_MS, &up->answer, err);
-    if (status == ST_OK) {
-        status = wait_mirrors(up, err);
-    }
-    if (status == ST_OK) {
-        status = wait_kubernetes(up, false, err);
-    }
-    if (status == ST_OK && !up->layout.has_no_observer) {
+    TRY(client_request(up->fd, "work", START_MS, &up->answer, err));
+    TRY(wait_mirrors(up, err));
+    TRY(wait_kubernetes(up, false, err));
+    if (!up->layout.has_no_observer) {
         wait_observer(up);
     }
-    if (status == ST_OK) {
-        status = client_request(up->fd, "commit", START_MS, &up->answer, err);
-    }
-    return status;
+    return client_request(up->fd, "commit", START_MS, &up->answer, err);
 }
 
 static void log_contexts(const struct up *up)
 {
-    struct strbuf text;
-
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_put(&text, "nats CLI contexts are USER-REGION: XDG_CONFIG_HOME=");
     strbuf_put_shell(&text, up->layout.dir);
     strbuf_put(&text, " nats --context app-rg2 stream ls");
@@ -655,7 +615,6 @@ static void log_contexts(const struct up *up)
         strbuf_put(&text, "/" LAB_KUBE_KUBECONFIG " --context rg2-admin get pods -A");
         log_progress(up, text.text);
     }
-    strbuf_destroy(&text);
 }
 
 /* A port can be taken after it was checked. Without --base-port, try the next block then. */
@@ -693,11 +652,11 @@ static enum fs_status start_on_free_ports(const struct lab_options *options, str
 enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
                       size_t config_path_bytes, struct err *err)
 {
-    struct up *up = calloc(1, sizeof(*up));
+    AUTO_FREE struct up *up = calloc(1, sizeof(*up));
     struct err own = {.status = ST_OK};
 
     if (up == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     up->lock_fd = up->fd = -1;
     up->mono_start_ms = clock_mono_ms();
@@ -739,6 +698,5 @@ enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
         close(up->lock_fd);
     }
     strbuf_destroy(&up->answer);
-    free(up);
     return status;
 }

@@ -70,12 +70,11 @@ static bool helper_read(struct supervised_helper *helper)
     return true;
 }
 
-static void on_worker_line(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_worker_line(struct ev_loop *loop, ev_io *watcher, int)
 {
     struct supervised_helper *helper = watcher->data;
     char *end;
 
-    (void)events;
     if (!helper_read(helper)) {
         ev_io_stop(loop, watcher);
         return;
@@ -92,23 +91,21 @@ static void on_worker_line(struct ev_loop *loop, ev_io *watcher, int events)
     }
 }
 
-static void on_provision_text(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_provision_text(struct ev_loop *loop, ev_io *watcher, int)
 {
     struct supervised_helper *helper = watcher->data;
 
-    (void)events;
     if (helper->used == sizeof(helper->line) - 1 || !helper_read(helper)) {
         ev_io_stop(loop, watcher);
     }
 }
 
-static void on_worker_exit(struct ev_loop *loop, ev_child *watcher, int events)
+static void on_worker_exit(struct ev_loop *loop, ev_child *watcher, int)
 {
     struct supervised_worker *worker = watcher->data;
     struct supervised_helper *helper = &worker->helper;
     struct supervisor *supervisor = helper->supervisor;
 
-    (void)events;
     ev_child_stop(loop, watcher);
     memset(&helper->process, 0, sizeof(helper->process));
     helper_close(helper);
@@ -125,14 +122,13 @@ static void on_worker_exit(struct ev_loop *loop, ev_child *watcher, int events)
     supervisor_child_gone(supervisor);
 }
 
-static void on_provision_exit(struct ev_loop *loop, ev_child *watcher, int events)
+static void on_provision_exit(struct ev_loop *loop, ev_child *watcher, int)
 {
     struct supervised_helper *helper = watcher->data;
     struct supervisor *supervisor = helper->supervisor;
     char text[ERR_TEXT_BYTES];
     enum fs_status status = ST_IO;
 
-    (void)events;
     ev_child_stop(loop, watcher);
     while (helper->fd >= 0 && helper->used < sizeof(helper->line) - 1) {
         size_t before = helper->used;
@@ -258,12 +254,10 @@ static void worker_start(struct supervisor *supervisor, struct supervised_worker
     send_rate(supervisor, worker);
 }
 
-static void on_restart(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_restart(struct ev_loop *, ev_timer *timer, int)
 {
     struct supervised_worker *worker = timer->data;
 
-    (void)loop;
-    (void)events;
     worker_start(worker->helper.supervisor, worker);
 }
 
@@ -288,12 +282,9 @@ enum fs_status provision_start(struct supervisor *supervisor, const char *job, s
     if (supervisor->provision.process.pid > 0) {
         return err_set(err, ST_REFUSED, "the streams are already being created");
     }
-    enum fs_status status =
-        helper_start(supervisor, &supervisor->provision, "provision", argv, err);
-    if (status == ST_OK) {
-        helper_watch(&supervisor->provision, on_provision_text, on_provision_exit);
-    }
-    return status;
+    TRY(helper_start(supervisor, &supervisor->provision, "provision", argv, err));
+    helper_watch(&supervisor->provision, on_provision_text, on_provision_exit);
+    return ST_OK;
 }
 
 void helpers_kill(struct supervisor *supervisor)

@@ -198,13 +198,8 @@ enum fs_status disk_open(struct disk *disk, const struct lab_layout *layout, int
 
     (void)snprintf(store, sizeof(store), "%s/store", layout->dir);
     (void)snprintf(path, sizeof(path), "%s/%s", store, layout->regions[region].name);
-    enum fs_status status = dir_make_private(store, err);
-    if (status == ST_OK) {
-        status = dir_make_private(path, err);
-    }
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(dir_make_private(store, err));
+    TRY(dir_make_private(path, err));
     (void)snprintf(name, sizeof(name), "disk-%.8s", layout->regions[region].name);
     struct err cause = {.status = ST_OK};
     if (holder_start(disk, name, path, &cause) != ST_OK) {
@@ -241,14 +236,12 @@ static void stop_waiting(struct disk *disk)
     }
 }
 
-static void on_answer(struct ev_loop *loop, ev_io *readable, int events)
+static void on_answer(struct ev_loop *, ev_io *readable, int)
 {
     struct disk *disk = readable->data;
     char reason[128] = "";
     struct err err = {.status = ST_OK};
 
-    (void)loop;
-    (void)events;
     stop_waiting(disk);
     if (read_answer(disk, reason, sizeof(reason))) {
         disk->is_full = disk->is_full_wanted;
@@ -260,10 +253,8 @@ static void on_answer(struct ev_loop *loop, ev_io *readable, int events)
 }
 
 /* The watcher stays active: the late response must arrive before another change begins. */
-static void on_limit(struct ev_loop *loop, ev_timer *limit, int events)
+static void on_limit(struct ev_loop *, ev_timer *limit, int)
 {
-    (void)loop;
-    (void)events;
     notify_waiter(limit->data, ST_TIMEOUT,
                   "the process that holds the file system has not responded yet");
 }

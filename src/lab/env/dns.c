@@ -214,21 +214,16 @@ static enum fs_status write_files(const struct lab_layout *layout, enum lab_dns 
                                   struct err *err)
 {
     char dir[LAB_PATH_BYTES + 8];
-    struct strbuf text;
 
     (void)snprintf(dir, sizeof(dir), "%s/dns", layout->dir);
-    strbuf_init(&text, alloc_heap());
-    enum fs_status status = dir_make_private(dir, err);
-    for (size_t i = 0; i < ZONE_COUNT && status == ST_OK; i++) {
+    TEXT_BUF(text);
+    TRY(dir_make_private(dir, err));
+    for (size_t i = 0; i < ZONE_COUNT; i++) {
         put_zone(&text, &zones[i]);
-        status = write_file(dir, zones[i].file, &text, err);
+        TRY(write_file(dir, zones[i].file, &text, err));
     }
-    if (status == ST_OK) {
-        servers[which].put(&text, layout);
-        status = write_file(dir, servers[which].file, &text, err);
-    }
-    strbuf_destroy(&text);
-    return status;
+    servers[which].put(&text, layout);
+    return write_file(dir, servers[which].file, &text, err);
 }
 
 enum fs_status dns_start(const struct lab_layout *layout, enum lab_dns which,
@@ -246,8 +241,8 @@ enum fs_status dns_start(const struct lab_layout *layout, enum lab_dns which,
                                   .log_path = log};
 
     (void)snprintf(log, sizeof(log), "%s/logs/%s.log", layout->dir, name);
-    enum fs_status status = write_files(layout, which, err);
-    return status == ST_OK ? process_spawn(&spawn, name, out, err) : status;
+    TRY(write_files(layout, which, err));
+    return process_spawn(&spawn, name, out, err);
 }
 
 /* End a provider's entry: , zone: ZONE, servers: ["127.0.0.1:PORT", …], key_file: "DIR/FILE"} */

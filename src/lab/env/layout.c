@@ -434,11 +434,7 @@ enum fs_status layout_load(const char *dir, struct lab_layout *layout, struct er
     char text[LAB_PATH_BYTES * 5];
     size_t length = 0;
     char *rest = text;
-    enum fs_status status = dir_read(dir, "lab.conf", text, sizeof(text), &length, err);
-
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(dir_read(dir, "lab.conf", text, sizeof(text), &length, err));
     memset(layout, 0, sizeof(*layout));
     text_copy(layout->dir, sizeof(layout->dir), dir);
     for (char *line = strsep(&rest, "\n"); line != NULL; line = strsep(&rest, "\n")) {

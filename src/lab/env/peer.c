@@ -16,6 +16,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
+
 /* "  12: 0100007F:3039 0100007F:D431 01 … uid timeout inode": fields 1, 2 and 9. */
 static bool line_matches(char *line, int local_port, int remote_port, unsigned long *inode)
 {
@@ -49,7 +51,7 @@ unsigned long peer_socket_inode(int local_port, int remote_port)
     char line[512];
     unsigned long inode = 0;
     bool is_found = false;
-    FILE *file = fopen("/proc/self/net/tcp", "re");
+    AUTO(fclose_at) FILE *file = fopen("/proc/self/net/tcp", "re");
 
     if (file == NULL) {
         return 0;
@@ -57,7 +59,6 @@ unsigned long peer_socket_inode(int local_port, int remote_port)
     while (!is_found && fgets(line, sizeof(line), file) != NULL) {
         is_found = line_matches(line, local_port, remote_port, &inode);
     }
-    fclose(file);
     return is_found ? inode : 0;
 }
 
@@ -69,7 +70,7 @@ static bool holds_socket(pid_t pid, const char *wanted)
     bool is_found = false;
 
     (void)snprintf(path, sizeof(path), "/proc/%d/fd", (int)pid);
-    DIR *dir = opendir(path);
+    AUTO(closedir_at) DIR *dir = opendir(path);
     if (dir == NULL) {
         return false;
     }
@@ -80,7 +81,6 @@ static bool holds_socket(pid_t pid, const char *wanted)
             is_found = strcmp(target, wanted) == 0;
         }
     }
-    closedir(dir);
     return is_found;
 }
 

@@ -25,12 +25,10 @@ enum fs_status process_spawn(const struct process_spawn *spawn, const char *name
                              struct process_id *out, struct err *err)
 {
     memset(out, 0, sizeof(*out));
-    enum fs_status status = spawn_process(spawn, name, &out->pid, err);
-    if (status == ST_OK) {
-        text_copy(out->name, sizeof(out->name), name);
-        out->start_ticks = process_start_ticks(out->pid);
-    }
-    return status;
+    TRY(spawn_process(spawn, name, &out->pid, err));
+    text_copy(out->name, sizeof(out->name), name);
+    out->start_ticks = process_start_ticks(out->pid);
+    return ST_OK;
 }
 
 /* Fields are counted from the command's closing bracket, because the command may contain spaces. */

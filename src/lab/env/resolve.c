@@ -25,9 +25,8 @@ static void take_answer(void *context, const struct resolver_answer *reply)
 {
     struct lookup *lookup = context;
     struct wire_answer answer;
-    struct strbuf values;
 
-    strbuf_init(&values, alloc_heap());
+    TEXT_BUF(values);
     lookup->is_done = true;
     lookup->is_found =
         reply->outcome == RESOLVER_ANSWERED &&
@@ -37,7 +36,6 @@ static void take_answer(void *context, const struct resolver_answer *reply)
         text_copy(lookup->out->addresses, RESOLVE_BYTES, values.text);
         lookup->out->ttl_ms = (int64_t)answer.ttl_s * 1000;
     }
-    strbuf_destroy(&values);
 }
 
 bool resolve_host(int port, const char *host, int timeout_ms, struct resolved *out)

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "farshore/base/array.h"
+#include "farshore/base/file.h"
 #include "farshore/base/text.h"
 #include "farshore/lab/lab_programs.h"
 #include "layout.h"
@@ -121,7 +122,8 @@ static void search_cache(struct newest_server *newest)
 {
     static const char prefix[] = "nats-server-";
     char folder[LAB_PATH_BYTES];
-    DIR *dir = server_cache_path(folder, sizeof(folder), "servers") ? opendir(folder) : NULL;
+    AUTO(closedir_at) DIR *dir =
+        server_cache_path(folder, sizeof(folder), "servers") ? opendir(folder) : NULL;
 
     if (dir == NULL) {
         return;
@@ -131,7 +133,6 @@ static void search_cache(struct newest_server *newest)
             consider(newest, folder, entry->d_name);
         }
     }
-    closedir(dir);
 }
 
 enum fs_status server_find(const char *wanted, char *path_out, size_t path_bytes, char *version_out,

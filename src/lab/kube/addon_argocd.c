@@ -36,25 +36,20 @@ static enum fs_status run_git(const char *directory, const char *const *argv, st
                              .directory = directory,
                              .timeout_ns = NS_PER_MINUTE,
                              .max_output_bytes = 65536};
-    struct subprocess_result result;
+    AUTO(subprocess_result_end) struct subprocess_result result = {0};
 
-    enum fs_status status = subprocess_run(&git, &result, err);
-    subprocess_result_end(&result);
-    return status;
+    return subprocess_run(&git, &result, err);
 }
 
-static enum fs_status find_argocd(const struct lab_layout *layout, struct err *err)
+static enum fs_status find_argocd(const struct lab_layout *, struct err *err)
 {
     struct lab_operator argocd;
-    (void)layout;
-    enum fs_status status = lab_operator_find(NAME, &argocd, err);
-    return status == ST_OK ? run_git(NULL, (const char *const[]){"git", "--version", NULL}, err)
-                           : status;
+    TRY(lab_operator_find(NAME, &argocd, err));
+    return run_git(NULL, (const char *const[]){"git", "--version", NULL}, err);
 }
 
-static void put_argocd_config(const struct lab_layout *layout, struct strbuf *out)
+static void put_argocd_config(const struct lab_layout *, struct strbuf *out)
 {
-    (void)layout;
     strbuf_put(out, "  argocd: {namespace: argocd, applications: [" APPLICATION "]}\n");
 }
 
@@ -66,25 +61,21 @@ static enum fs_status create_repository(const struct lab_kube_site *site, const 
         {"git", "add", "."},
         {"git", "commit", "--quiet", "--message=Add the sample workloads"},
     };
-    enum fs_status status = ST_OK;
-
-    for (int region = 0; region < LAB_ENDPOINTS && status == ST_OK; region++) {
+    for (int region = 0; region < LAB_ENDPOINTS; region++) {
         char folder[REPOSITORY_PATH_BYTES + LAB_NAME_BYTES];
-        struct strbuf yaml;
         (void)snprintf(folder, sizeof(folder), "%s/%s", repository,
                        site->layout->regions[region].name);
         if (!dir_make_all(folder)) {
             return err_set_errno(err, ST_IO, errno, "cannot create %s", folder);
         }
-        strbuf_init(&yaml, alloc_heap());
+        TEXT_BUF(yaml);
         lab_kube_put_workloads(&yaml, region);
-        status = dir_write_text(folder, "workloads.yaml", &yaml, err);
-        strbuf_destroy(&yaml);
+        TRY(dir_write_text(folder, "workloads.yaml", &yaml, err));
     }
-    for (size_t i = 0; i < ARRAY_COUNT(commands) && status == ST_OK; i++) {
-        status = run_git(repository, commands[i], err);
+    for (size_t i = 0; i < ARRAY_COUNT(commands); i++) {
+        TRY(run_git(repository, commands[i], err));
     }
-    return status;
+    return ST_OK;
 }
 
 static const char installation[] =
@@ -118,11 +109,10 @@ static enum fs_status prepare_argocd(const struct lab_kube_site *site, struct er
 
     (void)snprintf(repository, sizeof(repository), "%s/" REPOSITORY, site->shared_dir);
     (void)snprintf(url, sizeof(url), "file://%s", repository);
-    enum fs_status status = site->region == 0 ? create_repository(site, repository, err) : ST_OK;
-    status = status == ST_OK ? lab_operator_install_crds(site, NAME, err) : status;
-    if (status != ST_OK) {
-        return status;
+    if (site->region == 0) {
+        TRY(create_repository(site, repository, err));
     }
+    TRY(lab_operator_install_crds(site, NAME, err));
     strbuf_init(&yaml, alloc_heap());
     strbuf_put(&yaml, installation);
     strbuf_printf(&yaml,
@@ -152,13 +142,12 @@ static bool argocd_is_ready(const struct lab_kube_site *site, struct err *err)
            lab_operator_has_state(site, APPLICATION_PATH, "status.health.status", "Healthy", err);
 }
 
-static enum fs_status put_argocd_command(const struct lab_kube_site *site,
+static enum fs_status put_argocd_command(const struct lab_kube_site *,
                                          struct lab_kube_command *command, struct err *err)
 {
     struct lab_operator argocd;
     enum fs_status status = lab_operator_find(NAME, &argocd, err);
 
-    (void)site;
     lab_kube_arg(command, "%s", argocd.program);
     lab_kube_env(command, "ARGOCD_GPG_ENABLED=false");
     return status;

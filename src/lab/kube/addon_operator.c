@@ -70,21 +70,18 @@ enum fs_status lab_operator_install_crds(const struct lab_kube_site *site, const
     struct lab_operator found;
     char file[LAB_KUBE_PATH_BYTES + 32];
 
-    enum fs_status status = lab_operator_find(name, &found, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(lab_operator_find(name, &found, err));
     (void)snprintf(file, sizeof(file), "--filename=%s/crds.yaml", found.folder);
-    status = lab_kube_kubectl(site, (const char *const[]){"create", "--validate=false", file, NULL},
-                              NULL, err);
-    return status == ST_OK ? lab_operator_wait_for_crds(site, err) : status;
+    TRY(lab_kube_kubectl(site, (const char *const[]){"create", "--validate=false", file, NULL},
+                         NULL, err));
+    return lab_operator_wait_for_crds(site, err);
 }
 
 enum fs_status lab_operator_apply(const struct lab_kube_site *site, struct strbuf *yaml,
                                   struct err *err)
 {
-    enum fs_status status = yaml->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                             : lab_kube_apply(site, yaml->text, err);
+    enum fs_status status =
+        yaml->has_failed ? err_no_memory(err) : lab_kube_apply(site, yaml->text, err);
     strbuf_destroy(yaml);
     return status;
 }
@@ -92,13 +89,11 @@ enum fs_status lab_operator_apply(const struct lab_kube_site *site, struct strbu
 bool lab_operator_has_state(const struct lab_kube_site *site, const char *path, const char *member,
                             const char *expected, struct err *err)
 {
-    struct strbuf object;
     char state[64] = "not set";
 
-    strbuf_init(&object, alloc_heap());
+    TEXT_BUF(object);
     bool is_read = lab_kube_request(site, KUBE_GET, path, NULL, &object, err) == ST_OK;
     (void)json_get_text(json_span_buf(&object), member, state, sizeof(state));
-    strbuf_destroy(&object);
     if (is_read && strcmp(state, expected) != 0) {
         (void)err_set(err, ST_AGAIN, "%s of %s is %s, not %s", member, path, state, expected);
         return false;

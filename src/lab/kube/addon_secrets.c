@@ -46,11 +46,10 @@ bool lab_secrets_has_stand_in(const struct lab_kube_site *site)
     return dir_has(site->dir, STAND_IN_MARKER);
 }
 
-static enum fs_status find_secrets(const struct lab_layout *layout, struct err *err)
+static enum fs_status find_secrets(const struct lab_layout *, struct err *err)
 {
     struct lab_operator found;
 
-    (void)layout;
     if (lab_operator_is_required()) {
         return lab_operator_find(NAME, &found, err);
     }
@@ -69,8 +68,8 @@ static enum fs_status install_secrets(const struct lab_kube_site *site, struct e
     if (lab_operator_is_required() || lab_operator_find(NAME, &found, NULL) == ST_OK) {
         return lab_operator_install_crds(site, NAME, err);
     }
-    enum fs_status status = dir_write(site->dir, STAND_IN_MARKER, "", 0, err);
-    return status == ST_OK ? lab_secrets_install_stand_in(site, err) : status;
+    TRY(dir_write(site->dir, STAND_IN_MARKER, "", 0, err));
+    return lab_secrets_install_stand_in(site, err);
 }
 
 /* The long refresh interval keeps a rotated secret stale until a refresh is forced. */
@@ -78,10 +77,7 @@ static enum fs_status prepare_secrets(const struct lab_kube_site *site, struct e
 {
     struct strbuf yaml;
 
-    enum fs_status status = install_secrets(site, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(install_secrets(site, err));
     strbuf_init(&yaml, alloc_heap());
     strbuf_put(&yaml, "apiVersion: external-secrets.io/v1\n"
                       "kind: SecretStore\n"
@@ -128,10 +124,7 @@ static enum fs_status run_secrets(const struct lab_kube_site *site, struct err *
     if (lab_secrets_has_stand_in(site)) {
         return lab_secrets_run_stand_in(site, err);
     }
-    enum fs_status status = lab_operator_find(NAME, &found, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(lab_operator_find(NAME, &found, err));
     (void)snprintf(kubeconfig, sizeof(kubeconfig), "KUBECONFIG=%s", site->kubeconfig);
     (void)snprintf(home, sizeof(home), "HOME=%s", site->dir);
     const char *const environment[] = {kubeconfig, home, "AWS_EC2_METADATA_DISABLED=true", NULL};

@@ -40,15 +40,13 @@ static uint64_t version_of(const char *value)
 static uint64_t read_source(const struct lab_kube_site *site)
 {
     char value[VALUE_BYTES] = "";
-    struct strbuf store;
 
-    strbuf_init(&store, alloc_heap());
+    TEXT_BUF(store);
     (void)lab_kube_request(site, KUBE_GET, STORE_PATH, NULL, &store, NULL);
     struct json_list data = json_list(json_span_buf(&store), "spec.provider.fake.data");
     if (json_list_object(&data)) {
         (void)json_get_text(data.item, "value", value, sizeof(value));
     }
-    strbuf_destroy(&store);
     return version_of(value);
 }
 
@@ -60,13 +58,11 @@ static uint64_t read_held(const struct lab_kube_site *site)
         char path[128];
         char encoded[VALUE_BYTES] = "";
         unsigned char value[VALUE_BYTES] = "";
-        struct strbuf secret;
         (void)snprintf(path, sizeof(path), "/api/v1/namespaces/" LAB_KUBE_NAMESPACE "/secrets/%s",
                        lab_secrets_name(i));
-        strbuf_init(&secret, alloc_heap());
+        TEXT_BUF(secret);
         (void)lab_kube_request(site, KUBE_GET, path, NULL, &secret, NULL);
         (void)json_get_text(json_span_buf(&secret), "data.password", encoded, sizeof(encoded));
-        strbuf_destroy(&secret);
         int length = EVP_DecodeBlock(value, (const unsigned char *)encoded, (int)strlen(encoded));
         uint64_t version = length > 0 ? version_of((const char *)value) : 0;
         oldest = version < oldest ? version : oldest;
@@ -108,9 +104,6 @@ static enum fs_status rotate_stores(const struct lab_kube_site *sites,
                                     struct err *err)
 {
     uint64_t next = 0;
-    enum fs_status status = ST_OK;
-    struct strbuf patch;
-
     if (refreshed != NO_REGION && versions[refreshed].source == 0) {
         return err_set(err, ST_IO, "cannot read the secret store of %s; see `farshore lab status`",
                        sites[refreshed].region_name);
@@ -121,20 +114,17 @@ static enum fs_status rotate_stores(const struct lab_kube_site *sites,
     if (next == 1) {
         return err_set(err, ST_IO, "cannot read any secret store; see `farshore lab status`");
     }
-    strbuf_init(&patch, alloc_heap());
+    TEXT_BUF(patch);
     struct json_out json = json_out_object(&patch);
     lab_secrets_put_store_spec(json_out_key(&json, "spec"), next);
     json_close(&json, '}');
-    for (int region = 0; region < LAB_ENDPOINTS && status == ST_OK; region++) {
+    for (int region = 0; region < LAB_ENDPOINTS; region++) {
         if (versions[region].source > 0) {
-            status =
-                lab_kube_request(&sites[region], KUBE_PATCH, STORE_PATH, patch.text, NULL, err);
+            TRY(lab_kube_request(&sites[region], KUBE_PATCH, STORE_PATH, patch.text, NULL, err));
             versions[region].source = next;
         }
     }
-    strbuf_destroy(&patch);
-    return status == ST_OK && refreshed != NO_REGION ? refresh_region(&sites[refreshed], next, err)
-                                                     : status;
+    return refreshed != NO_REGION ? refresh_region(&sites[refreshed], next, err) : ST_OK;
 }
 
 static void print_versions(const struct lab_kube_site *site, struct secret_versions versions,

@@ -54,8 +54,8 @@ enum fs_status lab_secrets_install_stand_in(const struct lab_kube_site *site, st
                       "x-kubernetes-preserve-unknown-fields: true}}}\n",
                       kinds[i][1], kinds[i][0], kinds[i][1]);
     }
-    enum fs_status status = lab_operator_apply(site, &yaml, err);
-    return status == ST_OK ? lab_operator_wait_for_crds(site, err) : status;
+    TRY(lab_operator_apply(site, &yaml, err));
+    return lab_operator_wait_for_crds(site, err);
 }
 
 static void describe_secret(struct json_span object, struct external_secret *out)
@@ -120,13 +120,12 @@ static enum fs_status put_target(const struct lab_kube_site *site,
 {
     char name[NAME_BYTES] = "";
     char path[PATH_BYTES];
-    struct strbuf store;
     const char *comma = "";
 
     (void)json_get_text(secret->object, "spec.secretStoreRef.name", name, sizeof(name));
     (void)snprintf(path, sizeof(path), LAB_SECRETS_API "/namespaces/%s/secretstores/%s",
                    secret->namespace, name);
-    strbuf_init(&store, alloc_heap());
+    TEXT_BUF(store);
     enum fs_status status = lab_kube_request(site, KUBE_GET, path, NULL, &store, NULL);
     strbuf_put(out, "{\"metadata\":{\"name\":");
     strbuf_put_json(out, secret->target);
@@ -137,7 +136,6 @@ static enum fs_status put_target(const struct lab_kube_site *site,
         status = put_value(out, data.item, json_span_buf(&store)) ? ST_OK : ST_NOT_FOUND;
     }
     strbuf_put(out, "}}");
-    strbuf_destroy(&store);
     return status;
 }
 
@@ -145,20 +143,16 @@ static enum fs_status write_target(const struct lab_kube_site *site,
                                    const struct external_secret *secret)
 {
     char path[PATH_BYTES];
-    struct strbuf body;
 
-    strbuf_init(&body, alloc_heap());
-    enum fs_status status = put_target(site, secret, &body);
-    if (status == ST_OK) {
-        (void)snprintf(path, sizeof(path), "/api/v1/namespaces/%s/secrets/%s", secret->namespace,
-                       secret->target);
-        status = lab_kube_request(site, KUBE_PATCH, path, body.text, NULL, NULL);
-        if (status == ST_NOT_FOUND) {
-            (void)snprintf(path, sizeof(path), "/api/v1/namespaces/%s/secrets", secret->namespace);
-            status = lab_kube_request(site, KUBE_POST, path, body.text, NULL, NULL);
-        }
+    TEXT_BUF(body);
+    TRY(put_target(site, secret, &body));
+    (void)snprintf(path, sizeof(path), "/api/v1/namespaces/%s/secrets/%s", secret->namespace,
+                   secret->target);
+    enum fs_status status = lab_kube_request(site, KUBE_PATCH, path, body.text, NULL, NULL);
+    if (status == ST_NOT_FOUND) {
+        (void)snprintf(path, sizeof(path), "/api/v1/namespaces/%s/secrets", secret->namespace);
+        status = lab_kube_request(site, KUBE_POST, path, body.text, NULL, NULL);
     }
-    strbuf_destroy(&body);
     return status;
 }
 
@@ -182,9 +176,8 @@ static void put_refreshed(struct strbuf *out, const struct external_secret *secr
 static void refresh_secret(const struct lab_kube_site *site, const struct external_secret *secret)
 {
     char path[PATH_BYTES];
-    struct strbuf status;
 
-    strbuf_init(&status, alloc_heap());
+    TEXT_BUF(status);
     if (write_target(site, secret) == ST_OK) {
         put_refreshed(&status, secret);
     } else {
@@ -195,7 +188,6 @@ static void refresh_secret(const struct lab_kube_site *site, const struct extern
     (void)snprintf(path, sizeof(path), LAB_SECRETS_API "/namespaces/%s/externalsecrets/%s/status",
                    secret->namespace, secret->name);
     (void)lab_kube_request(site, KUBE_PATCH, path, status.text, NULL, NULL);
-    strbuf_destroy(&status);
 }
 
 static void mark_stores_ready(const struct lab_kube_site *site, struct json_span stores)
@@ -218,11 +210,8 @@ static void mark_stores_ready(const struct lab_kube_site *site, struct json_span
 
 static void reconcile_secrets(const struct lab_kube_site *site)
 {
-    struct strbuf secrets;
-    struct strbuf stores;
-
-    strbuf_init(&secrets, alloc_heap());
-    strbuf_init(&stores, alloc_heap());
+    TEXT_BUF(secrets);
+    TEXT_BUF(stores);
     (void)lab_kube_request(site, KUBE_GET, LAB_SECRETS_API "/externalsecrets", NULL, &secrets,
                            NULL);
     for (struct json_list items = json_list(json_span_buf(&secrets), "items");
@@ -238,13 +227,10 @@ static void reconcile_secrets(const struct lab_kube_site *site)
         }
         refresh_secret(site, &secret);
     }
-    strbuf_destroy(&stores);
-    strbuf_destroy(&secrets);
 }
 
-enum fs_status lab_secrets_run_stand_in(const struct lab_kube_site *site, struct err *err)
+enum fs_status lab_secrets_run_stand_in(const struct lab_kube_site *site, struct err *)
 {
-    (void)err;
     for (;;) {
         reconcile_secrets(site);
         (void)usleep(POLL_US);

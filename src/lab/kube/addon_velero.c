@@ -20,16 +20,14 @@
     "{includedNamespaces: [" LAB_KUBE_NAMESPACE "], storageLocation: default, ttl: 2h, "           \
     "snapshotVolumes: false, excludedResources: [pods, replicasets, controllerrevisions, events]}"
 
-static enum fs_status find_velero(const struct lab_layout *layout, struct err *err)
+static enum fs_status find_velero(const struct lab_layout *, struct err *err)
 {
     struct lab_operator velero;
-    (void)layout;
     return lab_operator_find(NAME, &velero, err);
 }
 
-static void put_velero_config(const struct lab_layout *layout, struct strbuf *out)
+static void put_velero_config(const struct lab_layout *, struct strbuf *out)
 {
-    (void)layout;
     strbuf_put(out, "  velero: {namespace: velero, schedule: " SCHEDULE ", objective: 15m}\n");
 }
 
@@ -98,10 +96,7 @@ static enum fs_status prepare_velero(const struct lab_kube_site *site, struct er
     if (!dir_make_all(bucket)) {
         return err_set_errno(err, ST_IO, errno, "cannot create %s", bucket);
     }
-    enum fs_status status = lab_operator_install_crds(site, NAME, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(lab_operator_install_crds(site, NAME, err));
     strbuf_init(&yaml, alloc_heap());
     put_samples(site, &yaml);
     return lab_operator_apply(site, &yaml, err);

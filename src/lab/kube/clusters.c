@@ -30,13 +30,15 @@ static const struct lab_kube_addon *addon_of(const struct lab_layout *layout, in
 
 enum fs_status lab_kube_find(struct lab_layout *layout, struct err *err)
 {
-    enum fs_status status = lab_kube_find_programs(layout, err);
+    TRY(lab_kube_find_programs(layout, err));
 
-    for (int i = 0; i < LAB_ADDONS && status == ST_OK; i++) {
+    for (int i = 0; i < LAB_ADDONS; i++) {
         const struct lab_kube_addon *addon = addon_of(layout, i);
-        status = addon != NULL && addon->find != NULL ? addon->find(layout, err) : ST_OK;
+        if (addon != NULL && addon->find != NULL) {
+            TRY(addon->find(layout, err));
+        }
     }
-    return status;
+    return ST_OK;
 }
 
 /* One region's processes; returns their number. */
@@ -107,14 +109,10 @@ enum fs_status lab_kube_write_files(const struct lab_layout *layout, struct err 
 {
     char path[LAB_KUBE_PATH_BYTES];
     struct strbuf config;
-    enum fs_status status = lab_kube_write_identities(layout, err);
-
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(lab_kube_write_identities(layout, err));
     (void)snprintf(path, sizeof(path), "%s/farshore.yaml", layout->dir);
     strbuf_init(&config, alloc_heap());
-    status = file_read(path, FILE_REGULAR, CONFIG_BYTES, &config, NULL);
+    enum fs_status status = file_read(path, FILE_REGULAR, CONFIG_BYTES, &config, NULL);
     if (status != ST_OK) {
         strbuf_destroy(&config);
         return err_set(err, status, "cannot read %s", path);
@@ -130,14 +128,16 @@ bool lab_kube_api_is_ready(const struct lab_kube_site *site, struct err *err)
 
 enum fs_status lab_kube_prepare(const struct lab_kube_site *site, struct err *err)
 {
-    enum fs_status status = lab_kube_create_samples(site, err);
+    TRY(lab_kube_create_samples(site, err));
 
-    for (int i = 0; i < LAB_ADDONS && status == ST_OK; i++) {
+    for (int i = 0; i < LAB_ADDONS; i++) {
         const struct lab_kube_addon *addon = addon_of(site->layout, i);
-        status = addon != NULL && addon->prepare != NULL ? addon->prepare(site, err) : ST_OK;
+        if (addon != NULL && addon->prepare != NULL) {
+            TRY(addon->prepare(site, err));
+        }
     }
-    status = status == ST_OK ? lab_kube_apply_rbac(site, err) : status;
-    return status == ST_OK ? dir_write(site->dir, LAB_KUBE_PREPARED, "", 0, err) : status;
+    TRY(lab_kube_apply_rbac(site, err));
+    return dir_write(site->dir, LAB_KUBE_PREPARED, "", 0, err);
 }
 
 bool lab_kube_is_ready(const struct lab_kube_site *site, struct err *err)

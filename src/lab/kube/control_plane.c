@@ -15,12 +15,11 @@ static int port_of(const struct lab_kube_site *site, enum lab_kube_port port)
 }
 
 static enum fs_status put_etcd(const struct lab_kube_site *site, struct lab_kube_command *command,
-                               struct err *err)
+                               struct err *)
 {
     int client = port_of(site, LAB_KUBE_PORT_ETCD);
     int peer = port_of(site, LAB_KUBE_PORT_ETCD_PEER);
 
-    (void)err;
     lab_kube_arg(command, "%s/etcd", site->layout->kubernetes);
     lab_kube_arg(command, "--data-dir=%s/etcd", site->dir);
     lab_kube_arg(command, "--listen-client-urls=http://127.0.0.1:%d", client);
@@ -33,11 +32,10 @@ static enum fs_status put_etcd(const struct lab_kube_site *site, struct lab_kube
 }
 
 static enum fs_status put_api(const struct lab_kube_site *site, struct lab_kube_command *command,
-                              struct err *err)
+                              struct err *)
 {
     const char *shared = site->shared_dir;
 
-    (void)err;
     lab_kube_arg(command, "%s/kube-apiserver", site->layout->kubernetes);
     lab_kube_arg(command, "--etcd-servers=http://127.0.0.1:%d", port_of(site, LAB_KUBE_PORT_ETCD));
     lab_kube_arg(command, "--bind-address=127.0.0.1");
@@ -70,9 +68,8 @@ static void put_client(const struct lab_kube_site *site, struct lab_kube_command
 }
 
 static enum fs_status put_controllers(const struct lab_kube_site *site,
-                                      struct lab_kube_command *command, struct err *err)
+                                      struct lab_kube_command *command, struct err *)
 {
-    (void)err;
     put_client(site, command, "kube-controller-manager");
     lab_kube_arg(command, "--controllers=deployment,replicaset,statefulset,daemonset,namespace,"
                           "garbagecollector,podgc,nodelifecycle,clusterrole-aggregation");
@@ -81,9 +78,8 @@ static enum fs_status put_controllers(const struct lab_kube_site *site,
 }
 
 static enum fs_status put_scheduler(const struct lab_kube_site *site,
-                                    struct lab_kube_command *command, struct err *err)
+                                    struct lab_kube_command *command, struct err *)
 {
-    (void)err;
     put_client(site, command, "kube-scheduler");
     return ST_OK;
 }

@@ -107,10 +107,7 @@ static enum fs_status write_site(const struct lab_kube_site *site, struct kubeco
     if (RAND_bytes(&random[0][0], sizeof(random)) != 1) {
         return err_set(err, ST_IO, "libcrypto cannot create the lab's Kubernetes tokens");
     }
-    enum fs_status status = dir_make_private(site->dir, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(dir_make_private(site->dir, err));
     kubeconfig_init(&own);
     strbuf_init(&tokens, alloc_wiped());
     for (size_t i = 0; i < IDENTITY_COUNT; i++) {
@@ -124,7 +121,7 @@ static enum fs_status write_site(const struct lab_kube_site *site, struct kubeco
             kubeconfig_add(&own, site, identity, token);
         }
     }
-    status = dir_write_text(site->dir, LAB_KUBE_TOKENS, &tokens, err);
+    enum fs_status status = dir_write_text(site->dir, LAB_KUBE_TOKENS, &tokens, err);
     return kubeconfig_finish(&own, site->dir, status, err);
 }
 
@@ -135,7 +132,9 @@ enum fs_status lab_kube_write_identities(const struct lab_layout *layout, struct
 
     lab_kube_site_init(&site, layout, 0);
     enum fs_status status = dir_make_private(site.shared_dir, err);
-    status = status == ST_OK ? certificates_write(site.shared_dir, err) : status;
+    if (status == ST_OK) {
+        status = certificates_write(site.shared_dir, err);
+    }
     kubeconfig_init(&shared);
     for (int region = 0; region < LAB_KUBE_REGIONS && status == ST_OK; region++) {
         lab_kube_site_init(&site, layout, region);
@@ -159,11 +158,9 @@ enum fs_status lab_kube_apply_rbac(const struct lab_kube_site *site, struct err 
                                        .argv = argv,
                                        .timeout_ns = RBAC_NS,
                                        .max_output_bytes = RBAC_BYTES};
-    struct subprocess_result result;
+    AUTO(subprocess_result_end) struct subprocess_result result = {0};
 
     (void)snprintf(config, sizeof(config), "%s/farshore.yaml", site->layout->dir);
-    enum fs_status status = subprocess_run(&program, &result, err);
-    status = status == ST_OK ? lab_kube_apply(site, result.output.text, err) : status;
-    subprocess_result_end(&result);
-    return status;
+    TRY(subprocess_run(&program, &result, err));
+    return lab_kube_apply(site, result.output.text, err);
 }

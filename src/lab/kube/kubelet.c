@@ -234,11 +234,10 @@ static void sync_pods(struct kubelet *kubelet, struct strbuf *listed, int64_t un
 enum fs_status lab_kubelet_run(const struct lab_kube_site *site, struct err *err)
 {
     struct kubelet kubelet = {.site = site};
-    struct strbuf listed;
     int64_t heartbeat_ns = 0;
 
     strbuf_init(&kubelet.body, alloc_heap());
-    strbuf_init(&listed, alloc_heap());
+    TEXT_BUF(listed);
     for (int i = 0; i < NODES; i++) {
         (void)snprintf(kubelet.nodes[i], sizeof(kubelet.nodes[i]), "%.15s-node%c",
                        site->region_name, '1' + i);
@@ -257,6 +256,5 @@ enum fs_status lab_kubelet_run(const struct lab_kube_site *site, struct err *err
         clock_sleep_ns(ROUND_NS);
     }
     strbuf_destroy(&kubelet.body);
-    strbuf_destroy(&listed);
-    return err_set(err, ST_NO_MEMORY, "out of memory");
+    return err_no_memory(err);
 }

@@ -64,11 +64,8 @@ static bool is_listening(int port)
     const struct sockaddr_in address = {.sin_family = AF_INET,
                                         .sin_port = htons((uint16_t)port),
                                         .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    int fd = system_socket(AF_INET, SOCK_STREAM, 0);
-    bool is_open = fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
-
-    file_close(fd);
-    return is_open;
+    AUTO(file_close_at) int fd = system_socket(AF_INET, SOCK_STREAM, 0);
+    return fd >= 0 && connect(fd, (const struct sockaddr *)&address, sizeof(address)) == 0;
 }
 
 static bool may_start(const struct lab_kube_site *site, enum lab_kube_start start)
@@ -114,14 +111,12 @@ static enum fs_status run_program(const struct lab_kube_site *site,
     lab_kube_env(&command, "HOME=%s", site->dir);
     lab_kube_env(&command, "TMPDIR=%s", site->dir);
     lab_kube_env(&command, "KUBECONFIG=%s", site->kubeconfig);
-    if (status == ST_OK && (command.has_failed || command.count == 0)) {
-        status = err_set(err, ST_FULL, "cannot build the command line");
+    TRY(status);
+    if (command.has_failed || command.count == 0) {
+        return err_set(err, ST_FULL, "cannot build the command line");
     }
-    if (status == ST_OK && process->has_children) {
-        status = guard_children(err);
-    }
-    if (status != ST_OK) {
-        return status;
+    if (process->has_children) {
+        TRY(guard_children(err));
     }
     if (chdir(site->dir) == 0) {
         (void)execve(command.words[0], command.words, command.variables);

@@ -46,26 +46,21 @@ void lab_kube_put_workloads(struct strbuf *out, int region)
 
 enum fs_status lab_kube_create_samples(const struct lab_kube_site *site, struct err *err)
 {
-    struct strbuf yaml;
-
-    strbuf_init(&yaml, alloc_heap());
+    TEXT_BUF(yaml);
     strbuf_put(&yaml,
                "apiVersion: v1\nkind: Namespace\nmetadata: {name: " LAB_KUBE_NAMESPACE "}\n");
     lab_kube_put_workloads(&yaml, site->region);
-    enum fs_status status = yaml.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                            : lab_kube_apply(site, yaml.text, err);
-    strbuf_destroy(&yaml);
-    return status;
+    TRY(strbuf_check(&yaml, err));
+    return lab_kube_apply(site, yaml.text, err);
 }
 
 static bool is_ready(const struct lab_kube_site *site, const struct sample *sample, struct err *err)
 {
-    struct strbuf body;
     char path[128];
 
     (void)snprintf(path, sizeof(path), "/apis/apps/v1/namespaces/" LAB_KUBE_NAMESPACE "/%s/%s",
                    sample->is_stateful ? "statefulsets" : "deployments", sample->name);
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     enum fs_status status = lab_kube_request(site, KUBE_GET, path, NULL, &body, err);
     struct json_span workload = json_span_buf(&body);
     if (status == ST_OK &&
@@ -74,7 +69,6 @@ static bool is_ready(const struct lab_kube_site *site, const struct sample *samp
         status = err_set(err, ST_AGAIN, "the workload " LAB_KUBE_NAMESPACE "/%s of %s is not ready",
                          sample->name, site->region_name);
     }
-    strbuf_destroy(&body);
     return status == ST_OK;
 }
 

@@ -51,7 +51,7 @@ enum fs_status lab_kube_request(const struct lab_kube_site *site, enum kube_meth
                                          .body = body,
                                          .timeout_ns = REQUEST_NS,
                                          .max_bytes = RESPONSE_BYTES};
-    struct kube_response received = {.status = 0};
+    AUTO(kube_response_end) struct kube_response received = {.status = 0};
     enum fs_status status = ST_OK;
 
     if (kube_call(site->admin, &request, &received) != KUBE_OK) {
@@ -61,7 +61,6 @@ enum fs_status lab_kube_request(const struct lab_kube_site *site, enum kube_meth
     } else if (response != NULL) {
         strbuf_put_bytes(response, received.body.text, received.body.length);
     }
-    kube_response_end(&received);
     return status;
 }
 
@@ -79,7 +78,7 @@ enum fs_status lab_kube_kubectl(const struct lab_kube_site *site, const char *co
                                        .input = input,
                                        .timeout_ns = KUBECTL_NS,
                                        .max_output_bytes = RESPONSE_BYTES};
-    struct subprocess_result result;
+    AUTO(subprocess_result_end) struct subprocess_result result = {0};
     struct err cause = {.status = ST_OK};
     char errors[ERR_TEXT_BYTES];
 
@@ -93,7 +92,6 @@ enum fs_status lab_kube_kubectl(const struct lab_kube_site *site, const char *co
         (void)text_clean(errors, sizeof(errors), result.errors.text, result.errors.length);
         status = err_set(err, ST_IO, "%s: %s: %s", site->region_name, cause.text, errors);
     }
-    subprocess_result_end(&result);
     return status;
 }
 

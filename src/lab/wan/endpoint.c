@@ -54,10 +54,8 @@ static void apply_mode(struct lab_endpoint *endpoint)
     }
 }
 
-static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_retry(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     apply_mode(timer->data);
 }
 
@@ -66,7 +64,7 @@ struct lab_endpoint *lab_endpoint_open(struct ev_loop *loop, int port, enum lab_
 {
     struct lab_endpoint *endpoint = calloc(1, sizeof *endpoint);
     if (endpoint == NULL) {
-        err_set(err, ST_NO_MEMORY, "endpoint: out of memory");
+        (void)err_set(err, ST_NO_MEMORY, "endpoint: out of memory");
         return NULL;
     }
     endpoint->options =

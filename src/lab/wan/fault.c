@@ -178,16 +178,14 @@ static enum fs_status parse_link(const struct lab_layout *layout, const char *wo
     }
     text_copy(first, sizeof(first), word);
     first[dash - word] = '\0';
-    enum fs_status status = parse_site(layout, first, &out->place_a, err);
-    if (status == ST_OK) {
-        status = parse_site(layout, dash + 1, &out->place_b, err);
-    }
-    if (status == ST_OK && out->place_a == out->place_b) {
-        status = err_set(
+    TRY(parse_site(layout, first, &out->place_a, err));
+    TRY(parse_site(layout, dash + 1, &out->place_b, err));
+    if (out->place_a == out->place_b) {
+        return err_set(
             err, ST_INVALID,
             "a link joins two different sites; the servers inside a region are connected directly");
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status parse_value(const char *word, int64_t least, int64_t most, const char *unit,
@@ -227,13 +225,9 @@ static enum fs_status parse_state(const struct lab_layout *layout, enum fault_fo
     if (form == FORM_CONTROL) {
         return parse_mode(words[0], control_names, 2, control_modes, out, err);
     }
-    enum fs_status status =
-        form == FORM_APP    ? parse_mode(words[0], app_names, 3, app_modes, out, err)
+    TRY(form == FORM_APP    ? parse_mode(words[0], app_names, 3, app_modes, out, err)
         : form == FORM_LOSE ? parse_mode(words[0], lose_names, 2, lose_modes, out, err)
-                            : parse_mode(words[0], disk_names, 2, disk_modes, out, err);
-    if (status != ST_OK) {
-        return status;
-    }
+                            : parse_mode(words[0], disk_names, 2, disk_modes, out, err));
     int regions = form != FORM_DISK ? LAB_ENDPOINTS : layout->region_count;
     return parse_region(layout, words[1], regions, &out->region, err);
 }
@@ -279,48 +273,39 @@ static int form_words(enum fault_form form)
 static enum fs_status parse_form(const struct lab_layout *layout, enum fault_form form,
                                  const char *const *words, struct fault *out, struct err *err)
 {
-    enum fs_status status = ST_OK;
-
     switch (form) {
     case FORM_TARGET:
         return parse_target(layout, words[0], out, err);
     case FORM_SERVERS:
-        status = parse_target(layout, words[0], out, err);
-        return status == ST_OK &&
-                       (out->node >= layout->node_count || out->region >= layout->region_count)
+        TRY(parse_target(layout, words[0], out, err));
+        return out->node >= layout->node_count || out->region >= layout->region_count
                    ? err_set(err, ST_INVALID, "only a region or a NATS server can be rebuilt")
-                   : status;
+                   : ST_OK;
     case FORM_PAIRED:
         return parse_region(layout, words[0], LAB_ENDPOINTS, &out->region, err);
     case FORM_LINK:
         return parse_link(layout, words[0], out, err);
     case FORM_DELAY:
-        status = parse_link(layout, words[0], out, err);
-        return status != ST_OK
-                   ? status
-                   : parse_value(words[1], 0, WAN_DELAY_MAX_MS, "milliseconds", &out->value, err);
+        TRY(parse_link(layout, words[0], out, err));
+        return parse_value(words[1], 0, WAN_DELAY_MAX_MS, "milliseconds", &out->value, err);
     case FORM_RATE:
-        status = parse_link(layout, words[0], out, err);
-        return status != ST_OK ? status
-                               : parse_value(words[1], 0, WAN_BANDWIDTH_MAX, "bytes per second",
-                                             &out->value, err);
+        TRY(parse_link(layout, words[0], out, err));
+        return parse_value(words[1], 0, WAN_BANDWIDTH_MAX, "bytes per second", &out->value, err);
     case FORM_APP:
     case FORM_CONTROL:
     case FORM_DISK:
     case FORM_LOSE:
         return parse_state(layout, form, words, out, err);
     case FORM_SLOW:
-        status = parse_target(layout, words[0], out, err);
-        if (status == ST_OK && (out->node < 0 || out->node >= layout->node_count)) {
+        TRY(parse_target(layout, words[0], out, err));
+        if (out->node < 0 || out->node >= layout->node_count) {
             return err_set(err, ST_INVALID, "only one NATS server can be slowed, such as rg1-n1");
         }
-        return status != ST_OK
-                   ? status
-                   : parse_value(words[1], 0, WAN_DELAY_MAX_MS, "milliseconds", &out->value, err);
+        return parse_value(words[1], 0, WAN_DELAY_MAX_MS, "milliseconds", &out->value, err);
     case FORM_MESSAGES:
         return parse_value(words[0], 1, FAULT_RATE_MAX, "messages per second", &out->value, err);
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status fault_parse(const struct lab_layout *layout, int count, const char *const *words,

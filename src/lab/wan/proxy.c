@@ -424,26 +424,22 @@ static void side_read(struct proxy_connection *connection, int side)
     }
 }
 
-static void on_readable(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_readable(struct ev_loop *, ev_io *watcher, int)
 {
     struct proxy_side *side = watcher->data;
     struct proxy_connection *connection = side->connection;
 
-    (void)loop;
-    (void)events;
     side_read(connection, side == &connection->sides[0] ? 0 : 1);
     connection_run(connection);
 }
 
-static void on_writable(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_writable(struct ev_loop *, ev_io *watcher, int)
 {
     struct proxy_side *side = watcher->data;
     struct proxy_connection *connection = side->connection;
     int cause = 0;
     socklen_t length = sizeof(cause);
 
-    (void)loop;
-    (void)events;
     if (connection->is_connecting && side == &connection->sides[1]) {
         if (getsockopt(side->fd, SOL_SOCKET, SO_ERROR, &cause, &length) != 0 || cause != 0) {
             connection_close(connection, true); /* the target refused: send a reset */
@@ -454,10 +450,8 @@ static void on_writable(struct ev_loop *loop, ev_io *watcher, int events)
     connection_run(connection);
 }
 
-static void on_due(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_due(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     connection_run(timer->data);
 }
 
@@ -598,12 +592,10 @@ static void admit(struct proxy_listener *listener, int fd, int peer_port)
     connection_open(proxy, fd, from, listener->to, listener->target_port);
 }
 
-static void on_accept(struct ev_loop *loop, ev_io *watcher, int events)
+static void on_accept(struct ev_loop *, ev_io *watcher, int)
 {
     struct proxy_listener *listener = watcher->data;
 
-    (void)loop;
-    (void)events;
     for (int i = 0; i < ACCEPT_BUDGET; i++) {
         struct sockaddr_in peer = {0};
         socklen_t length = sizeof(peer);
@@ -616,19 +608,16 @@ static void on_accept(struct ev_loop *loop, ev_io *watcher, int events)
     }
 }
 
-static void on_queue(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_queue(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     queue_serve(timer->data);
 }
 
-static void on_sweep(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_sweep(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct proxy *proxy = timer->data;
     bool is_any_stalled = false;
 
-    (void)events;
     for (struct proxy_connection *at = proxy->connections; at != NULL;) {
         struct proxy_connection *next = at->next;
         is_any_stalled = is_any_stalled || at->link->is_stalled;
@@ -651,7 +640,7 @@ struct proxy *proxy_open(struct ev_loop *loop, struct wan *wan, proxy_identify *
     struct proxy *proxy = calloc(1, sizeof(*proxy));
 
     if (proxy == NULL) {
-        (void)err_set(err, ST_NO_MEMORY, "out of memory");
+        (void)err_no_memory(err);
         return NULL;
     }
     proxy->loop = loop;
@@ -704,7 +693,7 @@ enum fs_status proxy_listen(struct proxy *proxy, const char *address, int port, 
     struct proxy_listener *listener = calloc(1, sizeof(*listener));
 
     if (listener == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     listener->fd = listen_on(address, port);
     if (listener->fd < 0) {

@@ -64,7 +64,7 @@ static enum fs_status create_items(natsConnection *nc, const struct lab_provisio
                                    struct err *err)
 {
     size_t chosen_count = 0;
-    struct provision_item *chosen = calloc(count + 1, sizeof *chosen);
+    AUTO_FREE struct provision_item *chosen = calloc(count + 1, sizeof *chosen);
     if (chosen == NULL) {
         return err_set(err, ST_NO_MEMORY, "lab provision: out of memory");
     }
@@ -74,9 +74,7 @@ static enum fs_status create_items(natsConnection *nc, const struct lab_provisio
             chosen[chosen_count++] = items[i];
         }
     }
-    enum fs_status status = provision_create(nc, chosen, chosen_count, err);
-    free(chosen);
-    return status;
+    return provision_create(nc, chosen, chosen_count, err);
 }
 
 static struct provision_item stream_item(const struct lab_provision *provision, const char *name,
@@ -188,22 +186,22 @@ static enum fs_status create_windows(natsConnection *nc, const struct lab_provis
     char name[QUEUE_WINDOW_NAME_BYTES];
     struct provision_item item = stream_item(provision, copies[0].mirror, "");
     bool takes_window = false;
-    enum fs_status status = query_takes_window(nc, item.stream, &takes_window, err);
-    if (status != ST_OK || !takes_window) {
-        return status;
+    TRY(query_takes_window(nc, item.stream, &takes_window, err));
+    if (!takes_window) {
+        return ST_OK;
     }
     item.kind = PROVISION_WINDOW;
-    for (size_t i = 0; i < count && status == ST_OK; i++) {
+    for (size_t i = 0; i < count; i++) {
         copies[i].has_window = true;
         item.durable = queue_window_name(copies[i].stream, name);
         snprintf(item.mirror, sizeof item.mirror, "%s", copies[i].stream);
-        status = create_items(nc, provision, &item, 1, err);
+        TRY(create_items(nc, provision, &item, 1, err));
     }
     item.durable = QUEUE_HOLD;
     item.kind = PROVISION_HOLD;
-    status = status == ST_OK ? create_items(nc, provision, &item, 1, err) : status;
+    TRY(create_items(nc, provision, &item, 1, err));
     item.kind = PROVISION_PARKING;
-    return status == ST_OK ? create_items(nc, provision, &item, 1, err) : status;
+    return create_items(nc, provision, &item, 1, err);
 }
 
 /* On nats-server 2.10, a mirror that comes first takes a work queue's only unfiltered consumer slot. */
@@ -232,12 +230,12 @@ static enum fs_status create_apps(natsConnection *nc, const struct lab_provision
             copies[count++] = tail_item(provision, origins[i].stream);
         }
     }
-    enum fs_status status = create_items(nc, provision, origins, APP_STREAMS, err);
-    status = status == ST_OK ? create_items(nc, provision, &consumer, 1, err) : status;
-    if (status == ST_OK && provision->origin_domain == NULL) {
-        status = create_windows(nc, provision, copies, count / APP_STREAMS, err);
+    TRY(create_items(nc, provision, origins, APP_STREAMS, err));
+    TRY(create_items(nc, provision, &consumer, 1, err));
+    if (provision->origin_domain == NULL) {
+        TRY(create_windows(nc, provision, copies, count / APP_STREAMS, err));
     }
-    return status == ST_OK ? create_items(nc, provision, copies, count, err) : status;
+    return create_items(nc, provision, copies, count, err);
 }
 
 static enum fs_status create_single(natsConnection *nc, const struct lab_provision *provision,
@@ -258,9 +256,8 @@ static enum fs_status create_single(natsConnection *nc, const struct lab_provisi
     origins[1].kind = followers[1].kind = PROVISION_BUCKET;
     followers[2].durable = LAB_ORDERS_STEADY;
     followers[3].durable = LAB_ORDERS_ROAMING;
-    enum fs_status status = create_items(nc, provision, origins, ARRAY_COUNT(origins), err);
-    return status == ST_OK ? create_items(nc, provision, followers, ARRAY_COUNT(followers), err)
-                           : status;
+    TRY(create_items(nc, provision, origins, ARRAY_COUNT(origins), err));
+    return create_items(nc, provision, followers, ARRAY_COUNT(followers), err);
 }
 
 static enum fs_status create_extra(natsConnection *nc, const struct lab_provision *provision,
@@ -270,7 +267,7 @@ static enum fs_status create_extra(natsConnection *nc, const struct lab_provisio
     if (count == 0) {
         return ST_OK;
     }
-    struct provision_item *items = calloc(2 * count, sizeof *items);
+    AUTO_FREE struct provision_item *items = calloc(2 * count, sizeof *items);
     if (items == NULL) {
         return err_set(err, ST_NO_MEMORY, "lab provision: out of memory");
     }
@@ -282,20 +279,15 @@ static enum fs_status create_extra(natsConnection *nc, const struct lab_provisio
         items[i] = stream_item(provision, name, subject);
         items[i].replicas = EXTRA_REPLICAS;
     }
-    enum fs_status status = create_items(nc, provision, items, count, err);
-    for (size_t i = 0; status == ST_OK && i < count; i++) {
+    TRY(create_items(nc, provision, items, count, err));
+    for (size_t i = 0; i < count; i++) {
         char origin[sizeof items[i].stream];
         memcpy(origin, items[i].stream, sizeof origin);
         items[count + i] = tail_item(provision, origin);
         items[i] = mirror_item(provision, origin);
         items[i].replicas = EXTRA_REPLICAS;
     }
-    if (status == ST_OK) {
-        status = create_items(nc, provision, items, provision->has_tail_mirrors ? 2 * count : count,
-                              err);
-    }
-    free(items);
-    return status;
+    return create_items(nc, provision, items, provision->has_tail_mirrors ? 2 * count : count, err);
 }
 
 enum fs_status lab_provision_run(const struct lab_provision *provision, struct err *err)

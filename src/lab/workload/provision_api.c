@@ -24,7 +24,6 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/quiet_mirror.h"
@@ -190,11 +189,9 @@ void provision_print_body(struct strbuf *out, const struct provision_item *item)
     } else if (item->kind == PROVISION_PARKING) {
         JSON_PUT(out, JSON_UINT("seq", queue_hold_seq((struct hold_position){0})));
     } else if (item->has_window) {
-        struct strbuf plain;
-        strbuf_init(&plain, out->alloc);
+        TEXT_BUF_IN(plain, out->alloc);
         put_plain_body(&plain, item);
         out->has_failed = queue_put_window(json_span_buf(&plain), out, NULL) != ST_OK;
-        strbuf_destroy(&plain);
     } else {
         put_plain_body(out, item);
     }
@@ -336,17 +333,13 @@ static enum fs_status advance_calls(struct round *round)
     int64_t now_ms = clock_mono_ms();
     for (size_t i = round->first_open; i < round->count; i++) {
         struct call *call = &round->calls[i];
-        enum fs_status status = ST_OK;
         if (call->state == CALL_SENT && now_ms >= call->due_mono_ms) {
-            status = retry_later(round, i, "no answer");
+            TRY(retry_later(round, i, "no answer"));
         }
         bool is_due =
             call->state == CALL_NEW || (call->state == CALL_PAUSED && now_ms >= call->due_mono_ms);
-        if (status == ST_OK && is_due && round->in_flight < CALLS_IN_FLIGHT_MAX) {
-            status = send_call(round, i);
-        }
-        if (status != ST_OK) {
-            return status;
+        if (is_due && round->in_flight < CALLS_IN_FLIGHT_MAX) {
+            TRY(send_call(round, i));
         }
         if (call->state == CALL_NEW) {
             break; /* the window is full, and all later items are new too */
@@ -360,50 +353,46 @@ static enum fs_status run_round(struct round *round)
     enum fs_status status = ST_OK;
     while (status == ST_OK && round->done < round->count) {
         natsMsg *msg = NULL;
-        status = advance_calls(round);
-        if (status != ST_OK) {
-            break;
-        }
+        TRY(advance_calls(round));
         natsStatus got = natsSubscription_NextMsg(&msg, round->replies, IDLE_WAIT_MS);
         if (got == NATS_OK) {
             status = handle_reply(round, msg);
             natsMsg_Destroy(msg);
         } else if (got != NATS_TIMEOUT) {
-            status = err_set(round->err, ST_IO, "lab provision: %s%s%s", natsStatus_GetText(got),
-                             round->last_error[0] != '\0' ? "; last: " : "", round->last_error);
+            return err_set(round->err, ST_IO, "lab provision: %s%s%s", natsStatus_GetText(got),
+                           round->last_error[0] != '\0' ? "; last: " : "", round->last_error);
         }
     }
     return status;
 }
 
+static void round_end(struct round *round)
+{
+    natsSubscription_Destroy(round->replies);
+    free(round->calls);
+    strbuf_destroy(&round->subject);
+    strbuf_destroy(&round->body);
+}
+
+DEFINE_AUTO(natsInbox_Destroy, natsInbox *)
+
 enum fs_status provision_create(natsConnection *nc, const struct provision_item *items,
                                 size_t count, struct err *err)
 {
-    enum fs_status status = ST_OK;
-    natsInbox *inbox = NULL;
+    AUTO(natsInbox_Destroy_at) natsInbox *inbox = NULL;
     char wildcard[80];
-    struct round round = {.nc = nc, .items = items, .count = count, .err = err};
+    AUTO(round_end) struct round round = {.nc = nc, .items = items, .count = count, .err = err};
     strbuf_init(&round.subject, alloc_heap());
     strbuf_init(&round.body, alloc_heap());
     round.calls = calloc(count + 1, sizeof *round.calls);
-    natsStatus made = natsInbox_Create(&inbox);
-    if (round.calls == NULL || made != NATS_OK) {
-        status = err_set(err, ST_NO_MEMORY, "lab provision: out of memory");
-        goto out;
+    if (round.calls == NULL || natsInbox_Create(&inbox) != NATS_OK) {
+        return err_set(err, ST_NO_MEMORY, "lab provision: out of memory");
     }
     text_copy(round.inbox, sizeof round.inbox, inbox);
     snprintf(wildcard, sizeof wildcard, "%s.*", round.inbox);
-    made = natsConnection_SubscribeSync(&round.replies, nc, wildcard);
+    natsStatus made = natsConnection_SubscribeSync(&round.replies, nc, wildcard);
     if (made != NATS_OK) {
-        status = err_set(err, ST_IO, "lab provision: %s", natsStatus_GetText(made));
-        goto out;
+        return err_set(err, ST_IO, "lab provision: %s", natsStatus_GetText(made));
     }
-    status = run_round(&round);
-out:
-    natsSubscription_Destroy(round.replies);
-    natsInbox_Destroy(inbox);
-    free(round.calls);
-    strbuf_destroy(&round.subject);
-    strbuf_destroy(&round.body);
-    return status;
+    return run_round(&round);
 }

@@ -75,31 +75,27 @@ bool worker_names_parse(const char *json, size_t count, char *stream)
 
 static bool is_stopping(struct worker_consumer *consumer)
 {
-    pthread_mutex_lock(&consumer->mutex);
-    bool should_stop = consumer->should_stop;
-    pthread_mutex_unlock(&consumer->mutex);
-    return should_stop;
+    LOCK_SCOPE(&consumer->mutex);
+    return consumer->should_stop;
 }
 
 /* Sleep for REST_MS or until stopped. */
 static void wait_before_retry(struct worker_consumer *consumer)
 {
     const struct timespec until = clock_after_ns(RETRY_MS * NS_PER_MS);
-    pthread_mutex_lock(&consumer->mutex);
+    LOCK_SCOPE(&consumer->mutex);
     if (!consumer->should_stop) {
         pthread_cond_timedwait(&consumer->stopping, &consumer->mutex, &until);
     }
-    pthread_mutex_unlock(&consumer->mutex);
 }
 
 static void set_stream(struct worker_consumer *consumer, const char *stream)
 {
-    pthread_mutex_lock(&consumer->mutex);
+    LOCK_SCOPE(&consumer->mutex);
     if (strcmp(consumer->counts.stream, stream) != 0) {
         text_copy(consumer->counts.stream, sizeof consumer->counts.stream, stream);
         consumer->counts.highest_seq = 0;
     }
-    pthread_mutex_unlock(&consumer->mutex);
 }
 
 /* Find the stream that captures the subject now; without a response, use the last known one. */
@@ -149,7 +145,7 @@ static void ack_message(struct worker_consumer *consumer, natsConnection *nc, na
         return;
     }
     bool is_seen = has_id && worker_seen_before(consumer->seen, id);
-    pthread_mutex_lock(&consumer->mutex);
+    LOCK_SCOPE(&consumer->mutex);
     consumer->counts.consumed += is_seen ? 0 : 1;
     consumer->counts.duplicates += is_seen ? 1 : 0;
     worker_pauses_add(&consumer->counts.pauses, clock_wall_ns() / NS_PER_MS,
@@ -157,7 +153,6 @@ static void ack_message(struct worker_consumer *consumer, natsConnection *nc, na
     if (seq > consumer->counts.highest_seq) {
         consumer->counts.highest_seq = seq;
     }
-    pthread_mutex_unlock(&consumer->mutex);
 }
 
 /* What the server says about a pull, as an empty message with a status header. */
@@ -281,17 +276,15 @@ struct worker_consumer *worker_consumer_open(struct worker_link *link,
 
 void worker_consumer_read(struct worker_consumer *consumer, struct worker_consumed *out)
 {
-    pthread_mutex_lock(&consumer->mutex);
+    LOCK_SCOPE(&consumer->mutex);
     *out = consumer->counts;
-    pthread_mutex_unlock(&consumer->mutex);
 }
 
 void worker_consumer_stop(struct worker_consumer *consumer)
 {
-    pthread_mutex_lock(&consumer->mutex);
+    LOCK_SCOPE(&consumer->mutex);
     consumer->should_stop = true;
     pthread_cond_broadcast(&consumer->stopping);
-    pthread_mutex_unlock(&consumer->mutex);
 }
 
 bool worker_consumer_close(struct worker_consumer *consumer, int64_t limit_mono_ms)

@@ -52,7 +52,7 @@ static void query_server(struct worker_leads *leads, int which)
 static void *run_leads(void *argument)
 {
     struct worker_leads *leads = argument;
-    pthread_mutex_lock(&leads->mutex);
+    LOCK_SCOPE(&leads->mutex);
     while (!leads->should_stop) {
         for (int i = 0; i < LAB_DNS_MAX && !leads->should_stop; i++) {
             query_server(leads, i);
@@ -62,7 +62,6 @@ static void *run_leads(void *argument)
                pthread_cond_timedwait(&leads->stopping, &leads->mutex, &until) == 0) {
         }
     }
-    pthread_mutex_unlock(&leads->mutex);
     return NULL;
 }
 

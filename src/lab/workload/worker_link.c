@@ -81,8 +81,8 @@ static int split_urls(char *urls, const char **out)
 
 static natsStatus set_tls(natsOptions *options, const char *ca)
 {
-    natsStatus status = natsOptions_SetSecure(options, true);
-    return status == NATS_OK ? natsOptions_LoadCATrustedCertificates(options, ca) : status;
+    RETURN_UNLESS(natsStatus, NATS_OK, natsOptions_SetSecure(options, true));
+    return natsOptions_LoadCATrustedCertificates(options, ca);
 }
 
 static natsStatus set_options(natsOptions *options, const char *name, const struct lab_login *login,
@@ -121,7 +121,7 @@ natsStatus worker_link_connect(natsConnection **out, const char *name, const cha
 {
     natsOptions *options = NULL;
     const char *list[URLS_MAX];
-    char *copy = strdup(urls);
+    AUTO_FREE char *copy = strdup(urls);
     natsStatus status = copy == NULL ? NATS_NO_MEMORY : natsOptions_Create(&options);
     if (status == NATS_OK) {
         int count = split_urls(copy, list);
@@ -134,18 +134,15 @@ natsStatus worker_link_connect(natsConnection **out, const char *name, const cha
         status = natsConnection_Connect(out, options);
     }
     natsOptions_Destroy(options);
-    free(copy);
     return status;
 }
 
-static void on_closed(natsConnection *nc, void *closure)
+static void on_closed(natsConnection *, void *closure)
 {
-    (void)nc;
     struct worker_link *link = closure;
-    pthread_mutex_lock(&link->mutex);
+    LOCK_SCOPE(&link->mutex);
     link->is_closed = true;
     pthread_cond_broadcast(&link->changed);
-    pthread_mutex_unlock(&link->mutex);
 }
 
 /* True if nc is connected to another server than the first, and the first accepts connections. */
@@ -384,29 +381,26 @@ struct worker_link *worker_link_open(const char *name, const char *urls,
 
 natsConnection *worker_link_borrow(struct worker_link *link, uint64_t *generation)
 {
-    pthread_mutex_lock(&link->mutex);
+    LOCK_SCOPE(&link->mutex);
     natsConnection *nc = link->nc;
     *generation = link->generation;
     if (nc != NULL) {
         link->borrowers++;
     }
-    pthread_mutex_unlock(&link->mutex);
     return nc;
 }
 
 void worker_link_return(struct worker_link *link)
 {
-    pthread_mutex_lock(&link->mutex);
+    LOCK_SCOPE(&link->mutex);
     link->borrowers--;
     pthread_cond_broadcast(&link->changed);
-    pthread_mutex_unlock(&link->mutex);
 }
 
 void worker_link_address(struct worker_link *link, char out[WORKER_ADDRESS_BYTES])
 {
-    pthread_mutex_lock(&link->mutex);
+    LOCK_SCOPE(&link->mutex);
     text_copy(out, WORKER_ADDRESS_BYTES, link->address);
-    pthread_mutex_unlock(&link->mutex);
 }
 
 bool worker_link_is_up(struct worker_link *link)
@@ -423,10 +417,9 @@ bool worker_link_is_up(struct worker_link *link)
 
 void worker_link_stop(struct worker_link *link)
 {
-    pthread_mutex_lock(&link->mutex);
+    LOCK_SCOPE(&link->mutex);
     link->should_stop = true;
     pthread_cond_broadcast(&link->changed);
-    pthread_mutex_unlock(&link->mutex);
 }
 
 void worker_link_abandon(struct worker_link *link)

@@ -24,6 +24,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/small_json.h"
 
@@ -153,10 +154,8 @@ static void record_ack(struct worker_publisher *publisher, const struct slot *sl
                                      .was_unanswered = slot->is_unknown});
 }
 
-static void on_reply(natsConnection *nc, natsSubscription *sub, natsMsg *msg, void *closure)
+static void on_reply(natsConnection *, natsSubscription *, natsMsg *msg, void *closure)
 {
-    (void)nc;
-    (void)sub;
     struct worker_publisher *publisher = closure;
     struct worker_ack ack;
     bool is_ack = !natsMsg_IsNoResponders(msg) &&
@@ -219,10 +218,9 @@ struct worker_publisher *worker_publisher_open(struct worker_link *link,
 static void on_unsubscribed(void *closure)
 {
     struct worker_publisher *publisher = closure;
-    pthread_mutex_lock(&publisher->mutex);
+    LOCK_SCOPE(&publisher->mutex);
     publisher->is_listening = false;
     pthread_cond_broadcast(&publisher->unsubscribed);
-    pthread_mutex_unlock(&publisher->mutex);
 }
 
 /* End the subscription and wait until none of its callbacks runs. */
@@ -234,11 +232,10 @@ static void unsubscribe(struct worker_publisher *publisher)
     natsSubscription_Unsubscribe(publisher->replies);
     natsSubscription_Destroy(publisher->replies);
     publisher->replies = NULL;
-    pthread_mutex_lock(&publisher->mutex);
+    LOCK_SCOPE(&publisher->mutex);
     while (publisher->is_listening) {
         pthread_cond_wait(&publisher->unsubscribed, &publisher->mutex);
     }
-    pthread_mutex_unlock(&publisher->mutex);
 }
 
 /* Listen for acks on this connection, once for each connection object. */
@@ -304,12 +301,11 @@ static void send_slot(struct worker_publisher *publisher, natsConnection *nc, si
     if (status == NATS_OK) {
         return;
     }
-    pthread_mutex_lock(&publisher->mutex);
+    LOCK_SCOPE(&publisher->mutex);
     struct slot *slot = &publisher->slots[index];
     if (slot->state == SLOT_SENT && slot->number == number) {
         slot_wait(slot, clock_mono_ms());
     }
-    pthread_mutex_unlock(&publisher->mutex);
 }
 
 /* Under the mutex: is this slot to be sent again now? Marks what went unanswered. */
@@ -354,7 +350,7 @@ static bool begin_message(struct worker_publisher *publisher, size_t origin, int
 {
     size_t slots_per_origin = publisher->slot_count / publisher->origin_count;
     bool has_slot = false;
-    pthread_mutex_lock(&publisher->mutex);
+    LOCK_SCOPE(&publisher->mutex);
     for (size_t i = 0; i < slots_per_origin && !has_slot; i++) {
         *index = (publisher->next_free[origin] + i) % slots_per_origin * publisher->origin_count +
                  origin;
@@ -369,7 +365,6 @@ static bool begin_message(struct worker_publisher *publisher, size_t origin, int
         publisher->counts.published++;
         publisher->counts.in_flight++;
     }
-    pthread_mutex_unlock(&publisher->mutex);
     return has_slot;
 }
 
@@ -390,10 +385,9 @@ static void send_new(struct worker_publisher *publisher, natsConnection *nc, int
 void worker_publisher_set_rate(struct worker_publisher *publisher, int rate_per_s)
 {
     size_t slots = slots_for_rate(rate_per_s);
-    pthread_mutex_lock(&publisher->mutex);
+    LOCK_SCOPE(&publisher->mutex);
     publisher->rate_per_s = rate_per_s;
     publisher->slot_count = slots > publisher->slot_count ? slots : publisher->slot_count;
-    pthread_mutex_unlock(&publisher->mutex);
 }
 
 void worker_publisher_tick(struct worker_publisher *publisher, int64_t now_mono_ms)
@@ -420,9 +414,8 @@ void worker_publisher_tick(struct worker_publisher *publisher, int64_t now_mono_
 
 void worker_publisher_read(struct worker_publisher *publisher, struct worker_published *out)
 {
-    pthread_mutex_lock(&publisher->mutex);
+    LOCK_SCOPE(&publisher->mutex);
     *out = publisher->counts;
-    pthread_mutex_unlock(&publisher->mutex);
 }
 
 void worker_publisher_close(struct worker_publisher *publisher)
