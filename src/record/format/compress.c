@@ -36,12 +36,10 @@ static enum fs_status set_up(ZSTD_CCtx *zstd, struct err *err)
                   {ZSTD_c_chainLog, CHAIN_LOG},
                   {ZSTD_c_minMatch, MATCH_BYTES},
                   {ZSTD_c_checksumFlag, 0}};
-    enum fs_status status = ST_OK;
-    for (size_t i = 0; i < ARRAY_COUNT(values) && status == ST_OK; i++) {
-        status =
-            zstd_status(ZSTD_CCtx_setParameter(zstd, values[i].parameter, values[i].value), err);
+    for (size_t i = 0; i < ARRAY_COUNT(values); i++) {
+        TRY(zstd_status(ZSTD_CCtx_setParameter(zstd, values[i].parameter, values[i].value), err));
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status compress_init(struct compressor *compressor, struct err *err)
@@ -76,24 +74,13 @@ enum fs_status compress_begin(struct compressor *compressor, enum compress_effor
     if (EVP_DigestInit_ex(compressor->hash, EVP_sha256(), NULL) != 1) {
         return err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
-    enum fs_status status = zstd_status(ZSTD_CCtx_reset(zstd, ZSTD_reset_session_only), err);
-    if (status == ST_OK) {
-        status = zstd_status(
-            ZSTD_CCtx_setParameter(zstd, ZSTD_c_strategy, efforts[effort].strategy), err);
-    }
-    if (status == ST_OK) {
-        status = zstd_status(
-            ZSTD_CCtx_setParameter(zstd, ZSTD_c_searchLog, efforts[effort].search_log), err);
-    }
-    if (status == ST_OK) {
-        status = zstd_status(ZSTD_CCtx_setParameter(zstd, ZSTD_c_hashLog, efforts[effort].hash_log),
-                             err);
-    }
-    if (status == ST_OK) {
-        status = zstd_status(
-            ZSTD_CCtx_setParameter(zstd, ZSTD_c_windowLog, efforts[effort].window_log), err);
-    }
-    return status;
+    TRY(zstd_status(ZSTD_CCtx_reset(zstd, ZSTD_reset_session_only), err));
+    TRY(zstd_status(ZSTD_CCtx_setParameter(zstd, ZSTD_c_strategy, efforts[effort].strategy), err));
+    TRY(zstd_status(ZSTD_CCtx_setParameter(zstd, ZSTD_c_searchLog, efforts[effort].search_log),
+                    err));
+    TRY(zstd_status(ZSTD_CCtx_setParameter(zstd, ZSTD_c_hashLog, efforts[effort].hash_log), err));
+    return zstd_status(ZSTD_CCtx_setParameter(zstd, ZSTD_c_windowLog, efforts[effort].window_log),
+                       err);
 }
 
 static enum fs_status compress_stream(struct compressor *compressor, const char *text,

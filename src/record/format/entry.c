@@ -50,8 +50,7 @@ static void put_text(const struct entry *entry, struct strbuf *text)
 
 void entry_write(const struct entry *entry, struct strbuf *out)
 {
-    struct strbuf text;
-    strbuf_init(&text, out->alloc);
+    TEXT_BUF_IN(text, out->alloc);
     put_text(entry, &text);
     put_u32(out, ENTRY_MAGIC);
     put_u32(out, (uint32_t)(text.length + ENTRY_TAIL_BYTES));
@@ -59,7 +58,6 @@ void entry_write(const struct entry *entry, struct strbuf *out)
     put_u32(out, (uint32_t)(ENTRY_HEAD_BYTES + text.length + ENTRY_TAIL_BYTES));
     put_u32(out, ENTRY_END);
     out->has_failed = out->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 /* ---- reading ---- */

@@ -108,12 +108,12 @@ static enum fs_status fold_from_snapshot(struct player *player, const struct aim
     } while (status == ST_END && entry > 0);
     if (status == ST_END) {
         status = part_enter(player, 0, false, &aim_end, err);
-        if (status == ST_OK) {
-            player_apply(player);
-        }
-        return status;
+        TRY(status);
+        player_apply(player);
+        return ST_OK;
     }
-    return status == ST_OK ? fold(player, aim, err) : status;
+    TRY(status);
+    return fold(player, aim, err);
 }
 
 /* True if the aim is ahead, with no snapshot in between. */
@@ -315,10 +315,7 @@ enum fs_status player_open(const char *path, struct player **out, struct err *er
     struct err reason = {.status = ST_OK};
     struct recording *recording = NULL;
     *out = NULL;
-    enum fs_status status = recording_open(path, &recording, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(recording_open(path, &recording, err));
     struct player *player = calloc(1, sizeof(*player));
     if (player == NULL) {
         recording_close(recording);
@@ -326,7 +323,7 @@ enum fs_status player_open(const char *path, struct player **out, struct err *er
     }
     player->recording = recording;
     player->entered = player->looked_back = NO_SLOT;
-    status = set_up(player, &reason);
+    enum fs_status status = set_up(player, &reason);
     if (status != ST_OK) {
         player_close(player);
         return err_set(err, status, "%s: %s", path, reason.text);

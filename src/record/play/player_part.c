@@ -186,10 +186,8 @@ static bool apply_event(void *context, const struct event *event)
     return fill_ctx->status == ST_OK;
 }
 
-static bool stop_at_event(void *context, const struct event *event)
+static bool stop_at_event(void *, const struct event *)
 {
-    (void)context;
-    (void)event;
     return false;
 }
 
@@ -248,9 +246,9 @@ enum fs_status part_enter(struct player *player, size_t frame, bool is_broken,
         if (player->text_left < 0) {
             return err_set(err, ST_FULL, "that position is too far from a snapshot");
         }
-        enum fs_status status = enter_frame(player, frame, aim, &outcome, &is_broken, err);
-        if (status != ST_OK || outcome == OUTCOME_LOADED) {
-            return status;
+        TRY(enter_frame(player, frame, aim, &outcome, &is_broken, err));
+        if (outcome == OUTCOME_LOADED) {
+            return ST_OK;
         }
         if (outcome == OUTCOME_BEYOND) {
             return ST_END;
@@ -273,7 +271,8 @@ enum fs_status part_next(struct player *player, const struct aim *aim, struct er
             fill_spare_tape(player, player->frame, first_index, &handler, &is_broken, err);
         enum outcome outcome = outcome_of(player, aim, player->frame, first_index);
         if (status != ST_OK || outcome == OUTCOME_BEYOND) {
-            return status != ST_OK ? status : ST_END;
+            TRY(status);
+            return ST_END;
         }
         if (outcome == OUTCOME_LOADED) {
             return change_tapes(player, player->frame, first_index, is_broken, err);

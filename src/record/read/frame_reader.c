@@ -239,7 +239,7 @@ static enum fs_status deliver_line_events(struct frame_reader *reader,
     struct err reason = {.status = ST_OK};
     enum fs_status status = ST_OK;
     struct event event;
-    while (status == ST_OK && !reader->is_stopped) {
+    while (!reader->is_stopped) {
         status = event_delta_next(reader->delta, &event, reader->texts, &reason);
         if (status != ST_OK) {
             break;
@@ -416,10 +416,7 @@ static enum fs_status split(struct frame_reader *reader, const char *text, size_
             return buffer_partial_line(reader, text + at, length - at, err);
         }
         size_t count = (size_t)(end - text) - at;
-        enum fs_status status = end_line(reader, text + at, count, handler, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(end_line(reader, text + at, count, handler, err));
         at += count + 1;
     }
     reader->rest = text + at;
@@ -433,9 +430,9 @@ static enum fs_status resume_delivery(struct frame_reader *reader,
 {
     reader->is_stopped = false;
     if (reader->is_in_line) {
-        enum fs_status status = deliver_line_events(reader, handler, err);
-        if (status != ST_OK || reader->is_in_line) {
-            return status;
+        TRY(deliver_line_events(reader, handler, err));
+        if (reader->is_in_line) {
+            return ST_OK;
         }
         forget_line(reader);
     }
@@ -483,8 +480,10 @@ enum fs_status frame_reader_run(struct frame_reader *reader,
     static const struct recording_handler none = {.context = NULL};
     size_t count = READER_OUT_BYTES;
     handler = handler != NULL ? handler : &none;
-    enum fs_status status = reader->is_stopped ? resume_delivery(reader, handler, err) : ST_OK;
-    while (status == ST_OK && !reader->is_whole && !reader->is_stopped) {
+    if (reader->is_stopped) {
+        TRY(resume_delivery(reader, handler, err));
+    }
+    while (!reader->is_whole && !reader->is_stopped) {
         bool is_drained = count < READER_OUT_BYTES && reader->in_used == reader->in_length;
         if (is_drained && reader->at == reader->end) {
             break;
@@ -492,13 +491,11 @@ enum fs_status frame_reader_run(struct frame_reader *reader,
         if (reader->in_used == reader->in_length && !refill(reader)) {
             return err_set(err, ST_IO, "the file can no longer be read");
         }
-        status = decompress_step(reader, &count, err);
-        if (status == ST_OK) {
-            status = split(reader, reader->out, count, handler, err);
-        }
+        TRY(decompress_step(reader, &count, err));
+        TRY(split(reader, reader->out, count, handler, err));
     }
-    if (status == ST_OK && reader->is_whole && !reader->is_stopped && reader->line.length > 0) {
-        status = err_set(err, ST_CORRUPT, "the last line is truncated");
+    if (reader->is_whole && !reader->is_stopped && reader->line.length > 0) {
+        return err_set(err, ST_CORRUPT, "the last line is truncated");
     }
-    return status;
+    return ST_OK;
 }

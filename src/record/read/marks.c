@@ -18,7 +18,6 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/strbuf.h"
 #include "farshore/base/text.h"
@@ -66,8 +65,7 @@ static enum fs_status insert(struct marks *marks, const struct recording_inciden
 static enum fs_status read_lines(struct marks *marks, const char *bytes, size_t count,
                                  struct err *err)
 {
-    enum fs_status status = ST_OK;
-    for (size_t at = 0; at < count && marks->count < MARKS_MOST && status == ST_OK;) {
+    for (size_t at = 0; at < count && marks->count < MARKS_MOST;) {
         const char *end = memchr(bytes + at, '\n', count - at);
         size_t length = end != NULL ? (size_t)(end - bytes) - at : count - at;
         struct entry_incident mark;
@@ -75,18 +73,17 @@ static enum fs_status read_lines(struct marks *marks, const char *bytes, size_t 
             strcmp(mark.type, KIND) == 0 && mark.seq > 0) {
             struct recording_incident place = {
                 .seq = mark.seq, .mono_ns = mark.mono_ns, .at_ns = mark.at_ns};
-            status = insert(marks, &place, mark.text, err);
+            TRY(insert(marks, &place, mark.text, err));
         }
         at += length + 1;
     }
-    return status;
+    return ST_OK;
 }
 
 /* UTF-16 is refused and not decoded, because new marks are appended as UTF-8. */
 static enum fs_status load(struct marks *marks, struct err *err)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     enum fs_status status = file_read(marks->path, FILE_REGULAR, FILE_BYTES, &text, NULL);
     if (status == ST_FULL) {
         status = err_set(err, ST_IO, "%s: larger than the limit of %d MiB", marks->path,
@@ -100,26 +97,24 @@ static enum fs_status load(struct marks *marks, struct err *err)
                                NULL); /* a line with a zero byte is skipped like any bad line */
         status = read_lines(marks, text.text, text.length, err);
     }
-    strbuf_destroy(&text);
     return status;
 }
 
+DEFINE_AUTO(marks_close, struct marks *)
+
 enum fs_status marks_open(const char *recording_path, struct marks **out, struct err *err)
 {
-    struct marks *marks = calloc(1, sizeof(*marks));
+    AUTO(marks_close_at) struct marks *marks = calloc(1, sizeof(*marks));
     *out = NULL;
     if (marks == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     int length = snprintf(marks->path, sizeof(marks->path), "%s" MARKS_SUFFIX, recording_path);
-    enum fs_status status = length > 0 && (size_t)length < sizeof(marks->path)
-                                ? load(marks, err)
-                                : err_set(err, ST_IO, "the path is too long");
-    if (status != ST_OK) {
-        marks_close(marks);
-        return status;
+    if (length == 0 || (size_t)length >= sizeof(marks->path)) {
+        return err_set(err, ST_IO, "the path is too long");
     }
-    *out = marks;
+    TRY(load(marks, err));
+    *out = TAKE(marks);
     return ST_OK;
 }
 
@@ -162,7 +157,7 @@ static void put_line(struct strbuf *line, const struct recording_incident *place
 static enum fs_status append(const char *path, const struct strbuf *line, struct err *err)
 {
     struct stat info = {.st_size = 0};
-    int fd = file_create(path, O_RDWR | O_APPEND);
+    AUTO(file_close_at) int fd = file_create(path, O_RDWR | O_APPEND);
     bool is_open = fd >= 0 && fstat(fd, &info) == 0;
     char last = '\n'; /* an editor may have left the last line without its end */
     (void)file_read_at(fd, info.st_size - 1, &last, 1);
@@ -172,23 +167,22 @@ static enum fs_status append(const char *path, const struct strbuf *line, struct
     if (is_open && !is_whole && ftruncate(fd, info.st_size) != 0) {
         reason = errno;
     }
-    file_close(fd);
     return is_whole ? ST_OK : err_set_errno(err, ST_IO, reason, "%s", path);
 }
 
 enum fs_status marks_add(struct marks *marks, const struct recording_incident *place,
                          const char *text, const char *by, struct err *err)
 {
-    struct strbuf line;
     char clean[INCIDENT_TEXT_BYTES];
     if (marks->count >= MARKS_MOST) {
         return err_set(err, ST_FULL, "the limit of %d marks is reached", MARKS_MOST);
     }
     text_clean(clean, sizeof(clean), text, strlen(text));
-    strbuf_init(&line, alloc_heap());
+    TEXT_BUF(line);
     put_line(&line, place, clean, by);
-    enum fs_status status =
-        line.has_failed ? err_set(err, ST_NO_MEMORY, "no memory") : append(marks->path, &line, err);
-    strbuf_destroy(&line);
-    return status == ST_OK ? insert(marks, place, clean, err) : status;
+    if (line.has_failed) {
+        return err_set(err, ST_NO_MEMORY, "no memory");
+    }
+    TRY(append(marks->path, &line, err));
+    return insert(marks, place, clean, err);
 }

@@ -145,17 +145,16 @@ static enum fs_status begin(struct recording *recording, struct cursor *cursor, 
         problems_add(&recording->problems, "frame %llu is not readable without those before it",
                      (unsigned long long)slot->frame.number);
     }
-    if (status == ST_OK) {
-        seek_frame(recording, cursor, index);
-    }
-    return status;
+    TRY(status);
+    seek_frame(recording, cursor, index);
+    return ST_OK;
 }
 
 enum fs_status reading_begin(struct recording *recording, struct cursor *cursor, size_t index,
                              const struct recording_handler *handler, struct err *err)
 {
-    enum fs_status status = begin(recording, cursor, index, err);
-    return status == ST_OK ? read_frame(recording, cursor, handler, err) : status;
+    TRY(begin(recording, cursor, index, err));
+    return read_frame(recording, cursor, handler, err);
 }
 
 /* Resume a frame that may have grown if is_there, else start it. */
@@ -179,7 +178,8 @@ enum fs_status reading_after(struct recording *recording, struct cursor *cursor,
     enum fs_status status = resume_or_begin(recording, cursor, index, is_there, err);
     reader->after_seq = after_seq;
     reader->skip_events = 0;
-    return status == ST_OK ? read_frame(recording, cursor, handler, err) : status;
+    TRY(status);
+    return read_frame(recording, cursor, handler, err);
 }
 
 enum fs_status reading_skip(struct recording *recording, struct cursor *cursor, size_t index,
@@ -191,7 +191,8 @@ enum fs_status reading_skip(struct recording *recording, struct cursor *cursor, 
     enum fs_status status = resume_or_begin(recording, cursor, index, is_there, err);
     reader->after_seq = 0;
     reader->skip_events = events;
-    return status == ST_OK ? read_frame(recording, cursor, handler, err) : status;
+    TRY(status);
+    return read_frame(recording, cursor, handler, err);
 }
 
 /* ---- frames without an index entry ---- */

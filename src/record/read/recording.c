@@ -133,24 +133,21 @@ static enum fs_status set_up(struct recording *recording, struct err *err)
 {
     enum fs_status status = frame_reader_init(&recording->cursor.reader, recording->file.fd, err);
     enum fs_status second = frame_reader_init(&recording->measurer.reader, recording->file.fd, err);
-    status = status == ST_OK ? second : status;
+    status = status_first(status, second);
     recording->file.steps = SPAN_STEPS;
     recording->entry_text = malloc(ENTRY_MOST_BYTES);
-    if (status == ST_OK && recording->entry_text == NULL) {
-        status = err_set(err, ST_NO_MEMORY, "no memory");
+    TRY(status);
+    if (recording->entry_text == NULL) {
+        return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    if (status == ST_OK) {
-        status = scan_all(recording, err);
+    TRY(scan_all(recording, err));
+    if (!find_head(recording)) {
+        return err_set(err, ST_INVALID, "not a recording, or none of it is readable");
     }
-    if (status == ST_OK && !find_head(recording)) {
-        status = err_set(err, ST_INVALID, "not a recording, or none of it is readable");
-    }
-    if (status == ST_OK) {
-        reading_measure(recording, 0);
-        scan_compare(recording, 0);
-        report_torn_tail(recording);
-    }
-    return status;
+    reading_measure(recording, 0);
+    scan_compare(recording, 0);
+    report_torn_tail(recording);
+    return ST_OK;
 }
 
 enum fs_status recording_open(const char *path, struct recording **out, struct err *err)
@@ -243,10 +240,7 @@ enum fs_status recording_follow(struct recording *recording, uint64_t after_seq,
 {
     size_t first = 0;
     struct cursor *cursor = &recording->cursor;
-    enum fs_status status = refresh(recording, &first, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(refresh(recording, &first, err));
     if (recording->count == 0) {
         return err_set(err, ST_CORRUPT, "its last frame is gone");
     }
@@ -258,9 +252,11 @@ enum fs_status recording_follow(struct recording *recording, uint64_t after_seq,
         bool is_half_read = cursor->slot == i && !cursor->reader.is_whole;
         bool is_new = recording->slots[i].frame.last_seq > after_seq ||
                       !recording->slots[i].has_entry || is_half_read;
-        status = is_new ? reading_after(recording, cursor, i, after_seq, handler, err) : ST_OK;
-        if (status != ST_OK || cursor->reader.is_stopped) {
-            return status;
+        if (is_new) {
+            TRY(reading_after(recording, cursor, i, after_seq, handler, err));
+        }
+        if (cursor->reader.is_stopped) {
+            return ST_OK;
         }
     }
     return ST_OK;

@@ -192,7 +192,7 @@ static enum fs_status walk_forward(struct recording *recording, int64_t at, int6
 /* Turn the slots around, and put the frames of the gaps where the gaps are. */
 static enum fs_status resolve_gaps(struct recording *recording)
 {
-    struct slot *found = recording->slots;
+    AUTO_FREE struct slot *found = recording->slots;
     size_t count = recording->count;
     enum fs_status status = ST_OK;
     recording->slots = NULL;
@@ -212,7 +212,6 @@ static enum fs_status resolve_gaps(struct recording *recording)
             free(from->block);
         }
     }
-    free(found);
     return status;
 }
 

@@ -148,10 +148,8 @@ void slot_add_incident(struct recording *recording, struct slot *slot, const str
     slot->frame.incident_count++;
 }
 
-static bool stop_at_head(void *context, const struct recording_head *head)
+static bool stop_at_head(void *, const struct recording_head *)
 {
-    (void)context;
-    (void)head;
     return false;
 }
 

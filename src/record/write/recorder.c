@@ -19,6 +19,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/events/event_delta.h"
 #include "farshore/core/util/json_out.h"
 #include "state_lines.h"
@@ -117,13 +118,12 @@ static void abort_frame(struct recorder *recorder, const char *reason)
 static bool may_resume(struct recorder *recorder)
 {
     struct relay *relay = &recorder->writer->relay;
-    pthread_mutex_lock(&relay->mutex);
+    LOCK_SCOPE(&relay->mutex);
     bool may = relay->has_failed ? relay->may_retry
                                  : relay->line_bytes <= recorder->limits.buffer_bytes / 4;
     if (may) {
         relay->may_retry = false; /* one attempt per offer */
     }
-    pthread_mutex_unlock(&relay->mutex);
     return may;
 }
 
@@ -210,13 +210,12 @@ static bool make_snapshot(struct recorder *recorder, struct recorder_snapshot *c
 static void take_snapshot_size(struct recorder *recorder)
 {
     struct relay *relay = &recorder->writer->relay;
-    pthread_mutex_lock(&relay->mutex);
+    LOCK_SCOPE(&relay->mutex);
     if (recorder->is_size_pending && relay->snapshot_bytes > 0) {
         recorder->is_size_pending = false;
         recorder->snapshot_bytes = relay->snapshot_bytes;
     }
     relay->snapshot_bytes = 0;
-    pthread_mutex_unlock(&relay->mutex);
 }
 
 /* A snapshot takes 10 ms of CPU per MiB, so a large one waits for many more event bytes. */
@@ -325,10 +324,8 @@ static void record_event(struct recorder *recorder, const struct event *event)
 static bool writer_has_failed(struct recorder *recorder)
 {
     struct relay *relay = &recorder->writer->relay;
-    pthread_mutex_lock(&relay->mutex);
-    bool has_failed = relay->has_failed;
-    pthread_mutex_unlock(&relay->mutex);
-    return has_failed;
+    LOCK_SCOPE(&relay->mutex);
+    return relay->has_failed;
 }
 
 static void on_event(void *context, const struct event *event)
@@ -363,11 +360,10 @@ struct event_sink recorder_sink(struct recorder *recorder)
 void recorder_incident(struct recorder *recorder, const char *kind, const char *text)
 {
     char cut[TEXT_BYTES + 1];
-    struct strbuf object;
     if (!recorder->is_in_frame) {
         return; /* the event itself is lost, and counted */
     }
-    strbuf_init(&object, alloc_heap());
+    TEXT_BUF(object);
     struct json_out out = json_out_object(&object);
     json_uint(&out, "seq", recorder->last.seq);
     json_int(&out, "mono_ns", recorder->last.mono_ns);
@@ -382,7 +378,6 @@ void recorder_incident(struct recorder *recorder, const char *kind, const char *
     if (!object.has_failed) {
         (void)post(recorder, &message, object.text);
     }
-    strbuf_destroy(&object);
 }
 
 void recorder_sync(struct recorder *recorder)
@@ -466,6 +461,7 @@ static void destroy(struct recorder *recorder)
     strbuf_destroy(&recorder->state);
     free(recorder);
 }
+DEFINE_AUTO(destroy, struct recorder *)
 
 enum fs_status recorder_open(const struct recorder_options *options, struct recorder **out,
                              struct err *err)
@@ -475,7 +471,7 @@ enum fs_status recorder_open(const struct recorder_options *options, struct reco
     if ((own.folder == NULL) == (own.file == NULL) || !is_mode(own.head.mode)) {
         return err_set(err, ST_INVALID, "a recording needs a directory or a file, and a mode");
     }
-    struct recorder *recorder = calloc(1, sizeof(*recorder));
+    AUTO(destroy_at) struct recorder *recorder = calloc(1, sizeof(*recorder));
     if (recorder == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
@@ -492,13 +488,11 @@ enum fs_status recorder_open(const struct recorder_options *options, struct reco
     strbuf_init(&recorder->lines, alloc_heap());
     strbuf_init(&recorder->state, alloc_heap());
     recorder->delta = event_delta_create(alloc_heap());
-    enum fs_status status = recorder->delta != NULL ? writer_start(&own, &recorder->writer, err)
-                                                    : err_set(err, ST_NO_MEMORY, "no memory");
-    if (status != ST_OK) {
-        destroy(recorder);
-        return status;
+    if (recorder->delta == NULL) {
+        return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    *out = recorder;
+    TRY(writer_start(&own, &recorder->writer, err));
+    *out = TAKE(recorder);
     return ST_OK;
 }
 

@@ -13,6 +13,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/system.h"
+#include "farshore/base/thread.h"
 
 #define KEPT_BYTES (256 << 10) /* a larger buffer is freed after use */
 #define SMALL_BYTES (32 << 10) /* a buffer of this size is kept however little it held */
@@ -52,26 +53,23 @@ static struct timespec to_timespec(int64_t until_ns)
 
 void relay_end(struct relay *relay)
 {
-    pthread_mutex_lock(&relay->mutex);
+    LOCK_SCOPE(&relay->mutex);
     relay->has_ended = true;
     pthread_cond_signal(&relay->ended);
-    pthread_mutex_unlock(&relay->mutex);
 }
 
 bool relay_await_end(struct relay *relay, int64_t until_ns)
 {
     const struct timespec end = to_timespec(until_ns);
-    pthread_mutex_lock(&relay->mutex);
+    LOCK_SCOPE(&relay->mutex);
     while (!relay->has_ended && pthread_cond_timedwait(&relay->ended, &relay->mutex, &end) == 0) {
     }
-    bool has_ended = relay->has_ended;
-    pthread_mutex_unlock(&relay->mutex);
-    return has_ended;
+    return relay->has_ended;
 }
 
 bool relay_post(struct relay *relay, const struct message *message, const char *bytes)
 {
-    pthread_mutex_lock(&relay->mutex);
+    LOCK_SCOPE(&relay->mutex);
     size_t length = relay->queue.length;
     strbuf_put_bytes(&relay->queue, (const char *)message, sizeof(*message));
     strbuf_put_bytes(&relay->queue, bytes, message->bytes);
@@ -85,7 +83,6 @@ bool relay_post(struct relay *relay, const struct message *message, const char *
     if (message->kind != MESSAGE_INCIDENT) {
         pthread_cond_signal(&relay->wake);
     }
-    pthread_mutex_unlock(&relay->mutex);
     return is_put;
 }
 
@@ -124,7 +121,7 @@ void relay_take(struct relay *relay, struct strbuf *into, int64_t until_ns)
 {
     const struct timespec end = to_timespec(until_ns);
     relay_recycle(into);
-    pthread_mutex_lock(&relay->mutex);
+    LOCK_SCOPE(&relay->mutex);
     while (relay->queue.length == 0) {
         int outcome = until_ns == INT64_MAX
                           ? pthread_cond_wait(&relay->wake, &relay->mutex)
@@ -136,7 +133,6 @@ void relay_take(struct relay *relay, struct strbuf *into, int64_t until_ns)
     struct strbuf taken = relay->queue;
     relay->queue = *into;
     *into = taken;
-    pthread_mutex_unlock(&relay->mutex);
 }
 
 bool relay_next(const struct strbuf *taken, size_t *at, struct message *message, const char **bytes)

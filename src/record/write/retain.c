@@ -96,7 +96,7 @@ static int64_t bytes_of(int folder, const char *name)
 uint64_t outfile_retain(const struct outfile *file, const char *folder, int64_t keep_ns,
                         int64_t keep_bytes, int64_t now_ns)
 {
-    struct dirent **rows = NULL;
+    AUTO_FREE struct dirent **rows = NULL;
     uint64_t removed = 0;
     int fd = open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     int count = fd >= 0 ? scandir(folder, &rows, is_recording, alphasort) : -1;
@@ -110,7 +110,6 @@ uint64_t outfile_retain(const struct outfile *file, const char *folder, int64_t 
         removed += remove_if_over_limit(file, fd, rows[i]->d_name, &limits) ? 1 : 0;
         free(rows[i]);
     }
-    free(rows);
     if (fd >= 0) {
         close(fd);
     }

@@ -33,9 +33,8 @@
 static void writer_set_busy(struct writer *writer, bool is_busy)
 {
     int64_t since_ns = is_busy ? clock_mono_ns() : 0;
-    pthread_mutex_lock(&writer->relay.mutex);
+    LOCK_SCOPE(&writer->relay.mutex);
     writer->relay.busy_since_ns = since_ns;
-    pthread_mutex_unlock(&writer->relay.mutex);
 }
 
 static enum fs_status append(struct writer *writer, const char *bytes, size_t count,
@@ -47,23 +46,19 @@ static enum fs_status append(struct writer *writer, const char *bytes, size_t co
     writer_set_busy(writer, true);
     enum fs_status status = outfile_append(&writer->file, bytes, count, err);
     writer_set_busy(writer, false);
-    if (status == ST_OK) {
-        pthread_mutex_lock(&writer->relay.mutex);
-        writer->relay.bytes += count;
-        pthread_mutex_unlock(&writer->relay.mutex);
-    }
-    return status;
+    TRY(status);
+    pthread_mutex_lock(&writer->relay.mutex);
+    writer->relay.bytes += count;
+    pthread_mutex_unlock(&writer->relay.mutex);
+    return ST_OK;
 }
 
 /* Write all compressed output to the file. */
 static enum fs_status flush(struct writer *writer, bool is_end, struct err *err)
 {
     struct strbuf *out = &writer->compressor.out;
-    enum fs_status status = compress_flush(&writer->compressor, is_end, err);
-    if (status != ST_OK) {
-        return status;
-    }
-    status = append(writer, out->text, out->length, err);
+    TRY(compress_flush(&writer->compressor, is_end, err));
+    enum fs_status status = append(writer, out->text, out->length, err);
     if (status == ST_OK && !compress_hash(&writer->compressor, out->text, out->length)) {
         status = err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
@@ -78,12 +73,13 @@ static enum fs_status writer_sync(struct writer *writer, struct err *err)
     writer_set_busy(writer, true);
     enum fs_status status = outfile_sync(&writer->file, err);
     writer_set_busy(writer, false);
-    if (status == ST_OK && writer->frame.last.seq > 0) {
+    TRY(status);
+    if (writer->frame.last.seq > 0) {
         pthread_mutex_lock(&writer->relay.mutex);
         writer->relay.synced_seq = writer->frame.last.seq;
         pthread_mutex_unlock(&writer->relay.mutex);
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- the start of a frame ---- */
@@ -105,7 +101,7 @@ static void line_end(struct json_out *out)
 
 static void put_head(struct writer *writer, const struct writer_frame *frame, bool is_wide)
 {
-    struct json_out out = line_begin(writer, "frame");
+    AUTO(line_end) struct json_out out = line_begin(writer, "frame");
     bool is_first = frame->number == 0;
     json_int(&out, "format", is_wide ? RECORDING_FORMAT_WIDE : 1);
     json_uint(&out, "number", frame->number);
@@ -123,7 +119,6 @@ static void put_head(struct writer *writer, const struct writer_frame *frame, bo
     json_uint(&out, "first_seq", frame->first.seq);
     json_int(&out, "mono_ns", frame->first.mono_ns);
     json_int(&out, "at_ns", frame->first.at_ns);
-    line_end(&out);
 }
 
 static void reset_frame(struct writer *writer, const struct message *message)
@@ -175,30 +170,22 @@ static enum fs_status writer_begin(struct writer *writer, const struct message *
     enum compress_effort effort = choose_effort(writer, message);
     reset_frame(writer, message);
     put_head(writer, &writer->frame, message->is_wide);
-    enum fs_status status = compress_begin(&writer->compressor, effort, err);
-    if (status == ST_OK) {
-        status = compress_write(&writer->compressor, writer->text.text, writer->text.length, err);
-    }
-    if (status == ST_OK) {
-        status = compress_write(&writer->compressor, state, message->bytes, err);
-    }
-    if (status == ST_OK && writer->lost > 0) {
+    TRY(compress_begin(&writer->compressor, effort, err));
+    TRY(compress_write(&writer->compressor, writer->text.text, writer->text.length, err));
+    TRY(compress_write(&writer->compressor, state, message->bytes, err));
+    if (writer->lost > 0) {
         struct json_out out = line_begin(writer, "lost");
         json_uint(&out, "events", writer->lost);
         line_end(&out);
-        status = compress_write(&writer->compressor, writer->text.text, writer->text.length, err);
+        TRY(compress_write(&writer->compressor, writer->text.text, writer->text.length, err));
     }
-    if (status == ST_OK && writer->text.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "no memory");
+    if (writer->text.has_failed) {
+        return err_set(err, ST_NO_MEMORY, "no memory");
     }
-    if (status == ST_OK) {
-        status = flush(writer, false, err);
-    }
-    if (status == ST_OK) {
-        writer->lost = 0;
-        writer->snapshot_frame = writer->frame.snapshot_frame;
-    }
-    return status;
+    TRY(flush(writer, false, err));
+    writer->lost = 0;
+    writer->snapshot_frame = writer->frame.snapshot_frame;
+    return ST_OK;
 }
 
 /* ---- events ---- */
@@ -207,11 +194,9 @@ static enum fs_status writer_begin(struct writer *writer, const struct message *
 static enum fs_status writer_lines(struct writer *writer, const struct message *message,
                                    const char *lines, struct err *err)
 {
-    enum fs_status status = compress_write(&writer->compressor, lines, message->bytes, err);
-    if (status == ST_OK) {
-        status = flush(writer, false, err);
-    }
-    if (status == ST_OK && message->events > 0) {
+    TRY(compress_write(&writer->compressor, lines, message->bytes, err));
+    TRY(flush(writer, false, err));
+    if (message->events > 0) {
         writer->frame.line_bytes += message->bytes;
         writer->frame.events += message->events;
         writer->frame.last = message->reach;
@@ -219,7 +204,7 @@ static enum fs_status writer_lines(struct writer *writer, const struct message *
         writer->relay.events += message->events;
         pthread_mutex_unlock(&writer->relay.mutex);
     }
-    return status;
+    return ST_OK;
 }
 
 static void writer_incident(struct writer *writer, const struct message *message,
@@ -261,7 +246,6 @@ static enum fs_status put_entry(struct writer *writer, bool is_cut, const char *
                                 size_t summary_bytes, struct err *err)
 {
     struct writer_frame *frame = &writer->frame;
-    struct strbuf bytes;
     struct entry entry = {
         .number = frame->number,
         .offset = frame->offset,
@@ -286,13 +270,11 @@ static enum fs_status put_entry(struct writer *writer, bool is_cut, const char *
     put_incidents(frame, &writer->text);
     entry.incidents = json_span_buf(&writer->text);
     frame->is_open = false;
-    strbuf_init(&bytes, alloc_heap());
+    TEXT_BUF(bytes);
     entry_write(&entry, &bytes);
-    enum fs_status status = bytes.has_failed || writer->text.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "no memory")
-                                : append(writer, bytes.text, bytes.length, err);
-    strbuf_destroy(&bytes);
-    return status;
+    return bytes.has_failed || writer->text.has_failed
+               ? err_set(err, ST_NO_MEMORY, "no memory")
+               : append(writer, bytes.text, bytes.length, err);
 }
 
 /* The frame's last line, its index entry, and all of it on the disk. summary may be NULL. */
@@ -303,15 +285,10 @@ static enum fs_status writer_end(struct writer *writer, const char *summary, siz
     json_uint(&out, "events", writer->frame.events);
     json_uint(&out, "last_seq", writer->frame.last.seq);
     line_end(&out);
-    enum fs_status status =
-        compress_write(&writer->compressor, writer->text.text, writer->text.length, err);
-    if (status == ST_OK) {
-        status = flush(writer, true, err);
-    }
-    if (status == ST_OK) {
-        status = put_entry(writer, false, summary, summary_bytes, err);
-    }
-    return status == ST_OK ? writer_sync(writer, err) : status;
+    TRY(compress_write(&writer->compressor, writer->text.text, writer->text.length, err));
+    TRY(flush(writer, true, err));
+    TRY(put_entry(writer, false, summary, summary_bytes, err));
+    return writer_sync(writer, err);
 }
 
 /* ---- after a failure ---- */
@@ -334,51 +311,46 @@ static enum fs_status writer_repair(struct writer *writer, struct err *err)
         writer->next_number = frame->number;
         return ST_OK;
     }
-    status = append(writer, COMPRESS_LAST_BLOCK, COMPRESS_LAST_BLOCK_BYTES, err);
-    if (status == ST_OK &&
-        !compress_hash(&writer->compressor, COMPRESS_LAST_BLOCK, COMPRESS_LAST_BLOCK_BYTES)) {
-        status = err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
+    TRY(append(writer, COMPRESS_LAST_BLOCK, COMPRESS_LAST_BLOCK_BYTES, err));
+    if (!compress_hash(&writer->compressor, COMPRESS_LAST_BLOCK, COMPRESS_LAST_BLOCK_BYTES)) {
+        return err_set(err, ST_UNSUPPORTED, "SHA-256 failed");
     }
-    return status == ST_OK ? put_entry(writer, true, NULL, 0, err) : status;
+    return put_entry(writer, true, NULL, 0, err);
 }
 
 /* ---- status for the loop ---- */
 
 static void publish_path(struct writer *writer)
 {
-    pthread_mutex_lock(&writer->relay.mutex);
+    LOCK_SCOPE(&writer->relay.mutex);
     writer->relay.has_file = true;
     (void)snprintf(writer->relay.path, sizeof(writer->relay.path), "%s", writer->file.path);
-    pthread_mutex_unlock(&writer->relay.mutex);
 }
 
 static void count_lost(struct writer *writer, uint64_t events)
 {
     writer->lost += events;
-    pthread_mutex_lock(&writer->relay.mutex);
+    LOCK_SCOPE(&writer->relay.mutex);
     writer->relay.lost += events;
-    pthread_mutex_unlock(&writer->relay.mutex);
 }
 
 static void fail(struct writer *writer, const struct err *err)
 {
     writer->is_failing = true;
     writer->retry_ns = clock_mono_ns() + writer->limits.retry_ns;
-    pthread_mutex_lock(&writer->relay.mutex);
+    LOCK_SCOPE(&writer->relay.mutex);
     writer->relay.has_failed = true;
     writer->relay.may_retry = false;
     (void)snprintf(writer->relay.reason, sizeof(writer->relay.reason), "%.*s",
                    (int)sizeof(writer->relay.reason) - 1, err->text);
-    pthread_mutex_unlock(&writer->relay.mutex);
 }
 
 static void recover(struct writer *writer)
 {
     writer->is_failing = false;
-    pthread_mutex_lock(&writer->relay.mutex);
+    LOCK_SCOPE(&writer->relay.mutex);
     writer->relay.has_failed = false;
     writer->relay.may_retry = false;
-    pthread_mutex_unlock(&writer->relay.mutex);
 }
 
 static void offer_retry(struct writer *writer)
@@ -422,11 +394,10 @@ static enum fs_status open_file(struct writer *writer, int64_t at_ns, struct err
         outfile_open(&writer->file, writer->path == NULL ? writer->folder : NULL, writer->path,
                      writer->mode, at_ns, err);
     writer_set_busy(writer, false);
-    if (status == ST_OK) {
-        publish_path(writer);
-        retain(writer, at_ns);
-    }
-    return status;
+    TRY(status);
+    publish_path(writer);
+    retain(writer, at_ns);
+    return ST_OK;
 }
 
 /* ---- messages ---- */
@@ -434,35 +405,31 @@ static enum fs_status open_file(struct writer *writer, int64_t at_ns, struct err
 static enum fs_status handle_begin(struct writer *writer, const struct message *message,
                                    const char *bytes, struct err *err)
 {
-    enum fs_status status = ST_OK;
     bool was_torn = writer->is_failing || writer->frame.is_open;
     count_lost(writer, message->events);
     if (writer->is_failing) {
-        status = writer_repair(writer, err);
+        TRY(writer_repair(writer, err));
     } else if (writer->frame.is_open) {
-        status = writer_end(writer, NULL, 0, err); /* the loop lost what should have followed */
+        TRY(writer_end(writer, NULL, 0, err)); /* the loop lost what should have followed */
     }
-    if (status == ST_OK && (writer->file.fd < 0 || message->is_new_file)) {
-        status = open_file(writer, message->reach.at_ns, err);
+    if (writer->file.fd < 0 || message->is_new_file) {
+        TRY(open_file(writer, message->reach.at_ns, err));
     }
-    if (status == ST_OK) {
-        status = writer_begin(writer, message, bytes, err);
-    }
-    if (status == ST_OK && was_torn) {
+    TRY(writer_begin(writer, message, bytes, err));
+    if (was_torn) {
         recover(writer);
     }
-    if (status == ST_OK && ++writer->frames_since_retain >= RETAIN_FRAMES) {
+    if (++writer->frames_since_retain >= RETAIN_FRAMES) {
         retain(writer, message->reach.at_ns);
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status begin_from_copy(struct writer *writer, const struct message *message,
                                       struct err *err)
 {
     struct message whole = *message;
-    struct strbuf lines;
-    strbuf_init(&lines, alloc_heap());
+    TEXT_BUF(lines);
     bool is_made = state_lines_make(&message->copy, &lines);
     message->copy.release(message->copy.context);
     whole.bytes = (uint32_t)lines.length;
@@ -472,10 +439,8 @@ static enum fs_status begin_from_copy(struct writer *writer, const struct messag
     if (!is_made) {
         count_lost(writer, message->events);
     }
-    enum fs_status status = is_made ? handle_begin(writer, &whole, lines.text, err)
-                                    : err_set(err, ST_NO_MEMORY, "no memory for a snapshot");
-    strbuf_destroy(&lines);
-    return status;
+    return is_made ? handle_begin(writer, &whole, lines.text, err)
+                   : err_set(err, ST_NO_MEMORY, "no memory for a snapshot");
 }
 
 static enum fs_status handle(struct writer *writer, const struct message *message,
