@@ -9,28 +9,22 @@
 enum fs_status store_read_config(const char *folder, const char *account, const char *stream,
                                  const char *key, struct strbuf *out, struct err *err)
 {
-    struct store_cipher cipher = {0};
-    struct strbuf data;
-    strbuf_init(&data, alloc_heap());
+    AUTO(store_cipher_close) struct store_cipher cipher = {0};
+    TEXT_BUF(data);
     enum fs_status status = store_read_file(folder, "meta.inf", &data, err);
     if (status == ST_NOT_FOUND) {
         status = err_set(err, ST_NOT_FOUND, "%s has no meta.inf", folder);
     } else if (status == ST_OK && !json_is_valid(json_span_buf(&data))) {
-        status = store_cipher_open(&cipher, &(struct store_folder){folder, account, stream, key},
-                                   "meta.key", "", err);
+        TRY(store_cipher_open(&cipher, &(struct store_folder){folder, account, stream, key},
+                              "meta.key", "", err));
     }
-    if (status == ST_OK &&
-        (!store_cipher_unseal(&cipher, &data) || !json_is_valid(json_span_buf(&data)) ||
-         json_type(json_span_buf(&data), "") != JSON_OBJECT)) {
-        status = err_set(err, ST_CORRUPT, "%s/meta.inf is damaged", folder);
+    TRY(status);
+    if (!store_cipher_unseal(&cipher, &data) || !json_is_valid(json_span_buf(&data)) ||
+        json_type(json_span_buf(&data), "") != JSON_OBJECT) {
+        return err_set(err, ST_CORRUPT, "%s/meta.inf is damaged", folder);
     }
-    if (status == ST_OK) {
-        strbuf_put_bytes(out, data.text, data.length);
-        status = out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
-    }
-    store_cipher_close(&cipher);
-    strbuf_destroy(&data);
-    return status;
+    strbuf_put_bytes(out, data.text, data.length);
+    return strbuf_check(out, err);
 }
 
 struct group_walk {

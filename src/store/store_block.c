@@ -105,15 +105,13 @@ bool store_block_parse(struct store_bytes block, const char *name, bool is_last,
     if (block.length < 4 || memcmp(block.at, "cmp\1", 4) != 0) {
         return parse_records(block, name, is_last, visitor);
     }
-    struct strbuf plain;
-    strbuf_init(&plain, alloc_heap());
+    TEXT_BUF(plain);
     (void)store_take(&block, 4);
     (void)store_take_varint(&block);
     bool is_good = block.length >= SUM_BYTES &&
                    store_inflate_frames(store_take(&block, block.length - SUM_BYTES), &plain);
     strbuf_put_bytes(&plain, (const char *)block.at, block.length);
     is_good = parse_records(store_bytes_of(&plain), name, false, visitor) && is_good;
-    strbuf_destroy(&plain);
     return is_good;
 }
 
@@ -127,23 +125,21 @@ static enum fs_status visit_block(const struct store_blocks *blocks, size_t inde
     (void)snprintf(key_file, sizeof(key_file), "msgs/%" PRIu64 ".key", number);
     (void)snprintf(suffix, sizeof(suffix), ":%" PRIu64, number);
     (void)snprintf(name, sizeof(name), "%s-%" PRIu64, folder->name, number);
-    struct store_cipher cipher = {0};
-    struct strbuf data;
-    strbuf_init(&data, alloc_heap());
+    AUTO(store_cipher_close) struct store_cipher cipher = {0};
+    TEXT_BUF(data);
     enum fs_status status = store_read_file(folder->path, file, &data, err);
     if (status == ST_NOT_FOUND) {
         status = err_set(err, ST_IO, "%s/%s has disappeared", folder->path, file);
     } else if (status == ST_OK && data.length > 0 && !is_plain_text(store_bytes_of(&data), name)) {
-        status = store_cipher_open(&cipher, folder, key_file, suffix, err);
+        TRY(store_cipher_open(&cipher, folder, key_file, suffix, err));
     }
     bool is_last = index + 1 == blocks->count;
-    if (status == ST_OK && !(store_cipher_decrypt(&cipher, &data) &&
-                             store_block_parse(store_bytes_of(&data), name, is_last, visitor))) {
-        status = err_set(err, ST_CORRUPT, "%s/%s is damaged", folder->path, file);
+    TRY(status);
+    if (!(store_cipher_decrypt(&cipher, &data) &&
+          store_block_parse(store_bytes_of(&data), name, is_last, visitor))) {
+        return err_set(err, ST_CORRUPT, "%s/%s is damaged", folder->path, file);
     }
-    store_cipher_close(&cipher);
-    strbuf_destroy(&data);
-    return status;
+    return ST_OK;
 }
 
 struct counted_visit {
@@ -167,7 +163,7 @@ enum fs_status store_blocks_visit(const struct store_blocks *blocks, size_t firs
     }
     enum fs_status status = ST_OK;
     for (size_t i = first; i < end; i++) {
-        status = store_first_failure(status, visit_block(blocks, i, visitor, err));
+        status = status_first(status, visit_block(blocks, i, visitor, err));
     }
     return status;
 }
@@ -176,10 +172,12 @@ enum fs_status store_blocks_open(struct store_blocks *blocks, const struct store
                                  struct err *err)
 {
     char path[FILE_PATH_BYTES];
-    struct store_list list = {0};
+    AUTO(store_list_close) struct store_list list = {0};
     *blocks = (struct store_blocks){.folder = *folder};
     enum fs_status status = path_join(path, sizeof(path), folder->path, "msgs", err);
-    status = status == ST_OK ? store_list_open(&list, path, err) : status;
+    if (status == ST_OK) {
+        status = store_list_open(&list, path, err);
+    }
     blocks->numbers = calloc(list.count + 1, sizeof(*blocks->numbers));
     for (size_t i = 0; blocks->numbers != NULL && i < list.count; i++) {
         const char *name = list.entries[i]->d_name;
@@ -189,8 +187,7 @@ enum fs_status store_blocks_open(struct store_blocks *blocks, const struct store
             blocks->count++;
         }
     }
-    store_list_close(&list);
-    return blocks->numbers == NULL ? err_set(err, ST_NO_MEMORY, "out of memory") : status;
+    return blocks->numbers == NULL ? err_no_memory(err) : status;
 }
 
 void store_blocks_close(struct store_blocks *blocks)

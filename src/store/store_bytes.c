@@ -101,11 +101,8 @@ enum fs_status store_read_file(const char *folder, const char *name, struct strb
 {
     char path[FILE_PATH_BYTES];
     strbuf_reset(out);
-    enum fs_status status = path_join(path, sizeof(path), folder, name, err);
-    if (status != ST_OK) {
-        return status;
-    }
-    status = file_read(path, FILE_REGULAR, STORE_FILE_MOST, out, NULL);
+    TRY(path_join(path, sizeof(path), folder, name, err));
+    enum fs_status status = file_read(path, FILE_REGULAR, STORE_FILE_MOST, out, NULL);
     if (status == ST_FULL || status == ST_REFUSED) {
         return err_set(err, ST_CORRUPT, "%s is not a regular file of at most 1 GiB", path);
     }
@@ -137,9 +134,4 @@ void store_list_close(struct store_list *list)
     }
     free((void *)list->entries);
     *list = (struct store_list){0};
-}
-
-enum fs_status store_first_failure(enum fs_status first, enum fs_status second)
-{
-    return first != ST_OK ? first : second;
 }

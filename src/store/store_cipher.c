@@ -116,8 +116,7 @@ bool store_cipher_unseal(const struct store_cipher *cipher, struct strbuf *data)
 static bool open_seed(struct store_cipher *cipher, const struct store_folder *folder,
                       const char *suffix, struct strbuf *sealed)
 {
-    struct strbuf context;
-    strbuf_init(&context, alloc_heap());
+    TEXT_BUF(context);
     STRBUF_PUT(&context, folder->owner, folder->name, suffix);
     memcpy(cipher->nonce, sealed->text, nonce_bytes(cipher));
     bool is_good =
@@ -127,15 +126,13 @@ static bool open_seed(struct store_cipher *cipher, const struct store_folder *fo
     if (is_good) {
         memcpy(cipher->seed, sealed->text, SEED_BYTES);
     }
-    strbuf_destroy(&context);
     return is_good;
 }
 
 enum fs_status store_cipher_open(struct store_cipher *cipher, const struct store_folder *folder,
                                  const char *file, const char *suffix, struct err *err)
 {
-    struct strbuf sealed;
-    strbuf_init(&sealed, alloc_wiped());
+    SECRET_BUF(sealed);
     enum fs_status status = store_read_file(folder->path, file, &sealed, err);
     *cipher = (struct store_cipher){
         .is_encrypted = status == ST_OK,
@@ -144,15 +141,14 @@ enum fs_status store_cipher_open(struct store_cipher *cipher, const struct store
     if (status != ST_OK) {
         status = status == ST_NOT_FOUND ? ST_OK : status;
     } else if (folder->key == NULL) {
-        status = err_set(err, ST_REFUSED, "%s is encrypted, and no encryption key was given",
-                         folder->path);
+        return err_set(err, ST_REFUSED, "%s is encrypted, and no encryption key was given",
+                       folder->path);
     } else if (sealed.length != nonce_bytes(cipher) + SEED_BYTES + TAG_BYTES) {
-        status = err_set(err, ST_CORRUPT, "%s/%s is damaged", folder->path, file);
+        return err_set(err, ST_CORRUPT, "%s/%s is damaged", folder->path, file);
     } else if (!open_seed(cipher, folder, suffix, &sealed)) {
-        status =
-            err_set(err, ST_REFUSED, "the encryption key does not open %s/%s", folder->path, file);
+        return err_set(err, ST_REFUSED, "the encryption key does not open %s/%s", folder->path,
+                       file);
     }
-    strbuf_destroy(&sealed);
     return status;
 }
 

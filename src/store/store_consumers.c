@@ -68,10 +68,10 @@ static void put_given_up(const struct store_deleted *own, struct json_out *out,
 static void put_acked(const struct store_folder *folder, struct json_out *out,
                       struct store_deleted *given_up)
 {
-    struct store_cipher cipher = {0};
-    struct store_deleted pending = {0}, own = {0};
-    struct strbuf data;
-    strbuf_init(&data, alloc_heap());
+    AUTO(store_cipher_close) struct store_cipher cipher = {0};
+    AUTO(store_deleted_destroy) struct store_deleted pending = {0};
+    AUTO(store_deleted_destroy) struct store_deleted own = {0};
+    TEXT_BUF(data);
     bool is_read = store_read_file(folder->path, "o.dat", &data, NULL) == ST_OK &&
                    store_cipher_open(&cipher, folder, "meta.key", "", NULL) == ST_OK &&
                    store_cipher_unseal(&cipher, &data);
@@ -88,10 +88,6 @@ static void put_acked(const struct store_folder *folder, struct json_out *out,
     if (given_up != NULL && delivered > 0 && own.count > 0) {
         put_given_up(&own, out, given_up);
     }
-    store_deleted_destroy(&own);
-    store_deleted_destroy(&pending);
-    store_cipher_close(&cipher);
-    strbuf_destroy(&data);
 }
 
 /* The members that decide which messages a consumer receives. */
@@ -122,8 +118,7 @@ static void put_consumer(const struct store_folder *stream, const char *parent, 
 {
     char path[FILE_PATH_BYTES], key_name[2 * STORE_NAME_BYTES];
     const struct store_folder folder = {path, stream->owner, key_name, stream->key};
-    struct strbuf config;
-    strbuf_init(&config, alloc_heap());
+    TEXT_BUF(config);
     (void)snprintf(key_name, sizeof(key_name), "%s.%s", stream->name, name);
     bool is_read =
         path_join(path, sizeof(path), parent, name, NULL) == ST_OK &&
@@ -138,14 +133,13 @@ static void put_consumer(const struct store_folder *stream, const char *parent, 
         }
         json_close(out, '}');
     }
-    strbuf_destroy(&config);
 }
 
 static void put_list(const struct store_folder *stream, const char *key, struct json_out *out,
                      struct store_deleted *given_up)
 {
     char path[FILE_PATH_BYTES];
-    struct store_list list = {0};
+    AUTO(store_list_close) struct store_list list = {0};
     json_open(out, key, '[');
     if (path_join(path, sizeof(path), stream->path, "obs", NULL) == ST_OK &&
         store_list_open(&list, path, NULL) == ST_OK) {
@@ -154,7 +148,6 @@ static void put_list(const struct store_folder *stream, const char *key, struct 
         }
     }
     json_close(out, ']');
-    store_list_close(&list);
 }
 
 void store_consumers_put(const struct store_folder *stream, struct json_out *out,

@@ -63,7 +63,7 @@ struct stream_export {
 
 static void note(struct stream_export *export, enum fs_status status)
 {
-    export->status = store_first_failure(export->status, status);
+    export->status = status_first(export->status, status);
 }
 
 /* ---- the survey ---- */
@@ -71,11 +71,8 @@ static void note(struct stream_export *export, enum fs_status status)
 static enum fs_status read_settings(struct stream_export *export)
 {
     const struct store_folder *folder = &export->folder;
-    enum fs_status status = store_read_config(folder->path, folder->owner, folder->name,
-                                              folder->key, &export->config, &export->err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(store_read_config(folder->path, folder->owner, folder->name, folder->key, &export->config,
+                          &export->err));
     struct json_span config = json_span_buf(&export->config);
     if (json_has(config, "subject_transform.dest") &&
         !(json_get_text(config, "subject_transform.dest", export->dest, SUBJECT_BYTES) &&
@@ -89,7 +86,8 @@ static enum fs_status read_settings(struct stream_export *export)
          json_is_true(config, "discard_new_per_subject"));
 
     /* Without after_seq all messages are exported, which loses none. */
-    status = store_read_file(export->path, "replaced.json", &export->line, &export->err);
+    enum fs_status status =
+        store_read_file(export->path, "replaced.json", &export->line, &export->err);
     struct json_span replaced = json_span_buf(&export->line);
     if (status == ST_OK && json_is_valid(replaced) && json_u64(replaced, "version") == 1) {
         export->deleted.after_seq = json_u64(replaced, "after_seq");
@@ -103,7 +101,7 @@ static enum fs_status read_settings(struct stream_export *export)
 /* The server also carries on without an index that is missing or damaged. */
 static void read_index(struct stream_export *export)
 {
-    struct store_cipher cipher = {0};
+    AUTO(store_cipher_close) struct store_cipher cipher = {0};
     struct strbuf *data = &export->line;
     if (store_read_file(export->folder.path, "msgs/index.db", data, NULL) == ST_OK &&
         store_checksum_strip(export->folder.name, data) &&
@@ -113,7 +111,6 @@ static void read_index(struct stream_export *export)
         export->stored.is_before_2_12 = index.version == 1 || index.version == 2;
         export->first_seq = index.first_seq;
     }
-    store_cipher_close(&cipher);
 }
 
 struct block_survey {
@@ -179,7 +176,7 @@ static void survey_blocks(struct stream_export *export)
 static void list_groups(struct stream_export *export)
 {
     char raft[FILE_PATH_BYTES];
-    struct store_list list = {0};
+    AUTO(store_list_close) struct store_list list = {0};
     note(export, path_join(raft, sizeof(raft), export->path, "raft", &export->err));
     note(export, store_list_open(&list, raft, &export->err));
     for (size_t i = 0; i < list.count; i++) {
@@ -195,7 +192,6 @@ static void list_groups(struct stream_export *export)
         note(export, path_join(path, FILE_PATH_BYTES, raft, name, &export->err));
         export->group_count += dir_has(path, "msgs");
     }
-    store_list_close(&list);
 }
 
 /* Returns the last sequence of the blocks and the logs. */
@@ -263,7 +259,7 @@ static void write_line(struct stream_export *export)
     if (export->line.has_failed || export->published.has_failed || export->subject.has_failed ||
         export->headers.has_failed || export->purges.has_failed || export->deleted.has_failed ||
         export->given_up.has_failed) {
-        note(export, err_set(&export->err, ST_NO_MEMORY, "out of memory"));
+        note(export, err_no_memory(&export->err));
     } else if (export->summary == NULL) {
         write_as_ascii(&export->line, export->out);
     } else {
@@ -552,12 +548,12 @@ static void report(struct tree_walk *walk, const char *path, const struct err *e
         (void)fprintf(stderr, "farshore: %s\n", clean);
     }
     walk->failures++;
-    walk->status = store_first_failure(walk->status, err->status);
+    walk->status = status_first(walk->status, err->status);
 }
 
 static void export_folder(struct tree_walk *walk, const char *path)
 {
-    struct stream_export *export = calloc(1, sizeof(*export));
+    AUTO_FREE struct stream_export *export = calloc(1, sizeof(*export));
     if (export == NULL) {
         report(walk, path, &(struct err){ST_NO_MEMORY, "out of memory"});
         return;
@@ -588,12 +584,11 @@ static void export_folder(struct tree_walk *walk, const char *path)
     store_deleted_destroy(&export->deleted);
     store_deleted_destroy(&export->given_up);
     store_blocks_close(&export->blocks);
-    free(export);
 }
 
 static void list_folder(struct tree_walk *walk, const char *path)
 {
-    struct stream_export *export = calloc(1, sizeof(*export));
+    AUTO_FREE struct stream_export *export = calloc(1, sizeof(*export));
     if (export != NULL) {
         export->path = path;
     }
@@ -604,14 +599,13 @@ static void list_folder(struct tree_walk *walk, const char *path)
         }
         walk->count++;
     }
-    free(export);
 }
 
 /* NOLINTNEXTLINE(misc-no-recursion): the tree has three levels */
 static void walk_tree(struct tree_walk *walk, const char *parent, const char *name, size_t depth)
 {
     char path[FILE_PATH_BYTES];
-    struct store_list list = {0};
+    AUTO(store_list_close) struct store_list list = {0};
     struct err err = {0};
     if (path_join(path, sizeof(path), parent, name, &err) != ST_OK) {
         report(walk, parent, &err);
@@ -624,7 +618,6 @@ static void walk_tree(struct tree_walk *walk, const char *parent, const char *na
         walk->names[depth] = list.entries[i]->d_name;
         walk_tree(walk, path, walk->names[depth], depth + 1);
     }
-    store_list_close(&list);
 }
 
 enum fs_status store_export(const char *set_aside_folder, const char *key, FILE *out,

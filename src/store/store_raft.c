@@ -60,11 +60,12 @@ static enum fs_status visit_snapshots(struct raft_walk *walk, const char *folder
                                       struct err *err)
 {
     char path[FILE_PATH_BYTES];
-    struct store_list list = {0};
-    struct strbuf data;
-    strbuf_init(&data, alloc_heap());
+    AUTO(store_list_close) struct store_list list = {0};
+    TEXT_BUF(data);
     enum fs_status status = path_join(path, sizeof(path), folder, "snapshots", err);
-    status = status == ST_OK ? store_list_open(&list, path, err) : status;
+    if (status == ST_OK) {
+        status = store_list_open(&list, path, err);
+    }
     for (size_t i = 0; i < list.count; i++) {
         const char *name = list.entries[i]->d_name; /* snap.TERM.INDEX, or a temporary file */
         if (strncmp(name, "snap.", 5) != 0 || name[5 + strspn(name + 5, "0123456789.")] != '\0') {
@@ -73,12 +74,9 @@ static enum fs_status visit_snapshots(struct raft_walk *walk, const char *folder
         enum fs_status result = store_read_file(path, name, &data, err);
         if (result != ST_OK || !store_checksum_strip(group, &data) ||
             !take_snapshot(walk, store_bytes_of(&data))) {
-            status = store_first_failure(status,
-                                         err_set(err, ST_CORRUPT, "%s/%s is damaged", path, name));
+            status = status_first(status, err_set(err, ST_CORRUPT, "%s/%s is damaged", path, name));
         }
     }
-    strbuf_destroy(&data);
-    store_list_close(&list);
     return status;
 }
 
@@ -88,16 +86,17 @@ enum fs_status store_raft_visit(const char *folder, const char *group, const cha
     struct raft_walk walk = {.visitor = visitor};
     struct store_blocks blocks;
     enum fs_status status = visit_snapshots(&walk, folder, group, err);
-    status = store_first_failure(
+    status = status_first(
         status, store_blocks_open(&blocks, &(struct store_folder){folder, group, group, key}, err));
     blocks.summary = visitor.summary;
-    status = store_first_failure(
-        status, store_blocks_visit(&blocks, 0, blocks.count,
-                                   (struct store_visitor){take_append, &walk}, err));
+    status =
+        status_first(status, store_blocks_visit(&blocks, 0, blocks.count,
+                                                (struct store_visitor){take_append, &walk}, err));
     store_blocks_close(&blocks);
-    return status == ST_OK && walk.is_malformed
+    TRY(status);
+    return walk.is_malformed
                ? err_set(err, ST_CORRUPT, "the Raft log in %s has a malformed entry", folder)
-               : status;
+               : ST_OK;
 }
 
 bool store_has_peer(const struct strbuf *peers, const char *name)

@@ -47,7 +47,4 @@ struct store_list {
 enum fs_status store_list_open(struct store_list *list, const char *folder, struct err *err);
 void store_list_close(struct store_list *list);
 
-/* The first of two results that is a failure. */
-enum fs_status store_first_failure(enum fs_status first, enum fs_status second);
-
 #endif
