@@ -288,9 +288,8 @@ static enum kube_side set_gateway_state(const struct walk *walk, struct kube_row
     return KUBE_STANDBY;
 }
 
-static enum kube_side set_location_state(const struct walk *walk, struct kube_row *row)
+static enum kube_side set_location_state(const struct walk *, struct kube_row *row)
 {
-    (void)walk;
     for (int side = KUBE_STANDBY; side >= KUBE_PRIMARY; side--) {
         const struct evt_kube_location *location = (const void *)row->object[side];
         if (location != NULL && location->phase == NULL) {
@@ -343,9 +342,8 @@ static enum kube_side set_backup_state(const struct walk *walk, struct kube_row 
     return side;
 }
 
-static enum kube_side set_store_state(const struct walk *walk, struct kube_row *row)
+static enum kube_side set_store_state(const struct walk *, struct kube_row *row)
 {
-    (void)walk;
     for (int side = KUBE_STANDBY; side >= KUBE_PRIMARY; side--) {
         const struct evt_kube_secret_store *store = (const void *)row->object[side];
         if (store != NULL && !store->is_ready) {
@@ -376,12 +374,11 @@ static enum kube_side set_schedule_state(const struct walk *walk, struct kube_ro
     return side;
 }
 
-static enum kube_side set_restore_state(const struct walk *walk, struct kube_row *row)
+static enum kube_side set_restore_state(const struct walk *, struct kube_row *row)
 {
     enum kube_side side = last_side_with_object(row);
     const struct evt_kube_restore *restore = (const void *)row->object[side];
 
-    (void)walk;
     if (text_equal(restore->phase, "Completed")) {
         set_state(row, SEV_OK, "COMPLETED", NULL);
     } else if (restore->phase != NULL && strstr(restore->phase, "Failed") != NULL) {
@@ -392,11 +389,10 @@ static enum kube_side set_restore_state(const struct walk *walk, struct kube_row
     return side;
 }
 
-static enum kube_side set_node_state(const struct walk *walk, struct kube_row *row)
+static enum kube_side set_node_state(const struct walk *, struct kube_row *row)
 {
     enum kube_side described = last_side_with_object(row);
 
-    (void)walk;
     set_state(row, SEV_OK, "READY", NULL);
     for (enum kube_side side = 0; side < KUBE_SIDES; side++) {
         const struct evt_kube_node *node = (const void *)row->object[side];

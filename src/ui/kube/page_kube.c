@@ -323,9 +323,8 @@ static size_t kube_selected(const struct screen *screen)
     return list.position;
 }
 
-static void take_identity(const struct range *range, const struct kube_row *row, size_t position)
+static void take_identity(const struct range *range, const struct kube_row *row, size_t)
 {
-    (void)position;
     identify(row, range->context);
 }
 
@@ -338,11 +337,10 @@ static void kube_identify(const struct screen *screen, size_t row, struct ui_ide
     }
 }
 
-static void take_ref(const struct range *range, const struct kube_row *row, size_t position)
+static void take_ref(const struct range *range, const struct kube_row *row, size_t)
 {
     struct row_ref *out = range->context;
 
-    (void)position;
     text_copy(out->name, sizeof(out->name), row->name);
 }
 
@@ -355,9 +353,8 @@ static void kube_refer(const struct screen *screen, size_t row, struct row_ref *
     }
 }
 
-static void take_command(const struct range *range, const struct kube_row *row, size_t position)
+static void take_command(const struct range *range, const struct kube_row *row, size_t)
 {
-    (void)position;
     kube_row_command(&range->list->clusters, row, range->context);
 }
 
@@ -370,12 +367,11 @@ static void kube_command(const struct screen *screen, size_t row, struct strbuf 
     }
 }
 
-static void kube_detail(const struct screen *screen, const struct ui_identity *identity,
+static void kube_detail(const struct screen *screen, const struct ui_identity *,
                         struct detail *detail)
 {
     struct listing list;
 
-    (void)identity;
     if (listing_read(screen, &list) && list.has_selected) {
         kube_row_detail(&list.clusters, &list.selected, detail);
     } else {

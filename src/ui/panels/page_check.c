@@ -33,9 +33,8 @@ static void put_result(struct line *line, enum ready_result result)
 
 static int draw_items(const struct area *area, int y, const struct ready_check *check)
 {
-    struct strbuf text;
     uint32_t hidden = 0;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (uint32_t i = 0; i < check->item_count; i++) {
         const struct ready_item *item = &check->items[i];
         if (!ready_is_shown(check, i)) {
@@ -52,7 +51,6 @@ static int draw_items(const struct area *area, int y, const struct ready_check *
             y = line_wrapped(area, y, 8, ROLE_DIM, text.text, NULL);
         }
     }
-    strbuf_destroy(&text);
     if (hidden > 0) {
         struct line line = line_begin(area, y++);
         line_to(&line, 6);

@@ -57,13 +57,11 @@ static int draw_command(const struct area *area, int y, const char *text)
 
 static int draw_region(const struct screen *screen, size_t region, const struct area *area, int y)
 {
-    struct strbuf text;
-    struct strbuf paragraph;
     char shown[PARAGRAPH_BYTES];
     bool is_command = false;
 
-    strbuf_init(&text, alloc_heap());
-    strbuf_init(&paragraph, alloc_heap());
+    TEXT_BUF(text);
+    TEXT_BUF(paragraph);
     return_text(screen->model, region, &text);
     const char *at = text.has_failed ? "out of memory" : text.text;
     for (int count = 0; at[0] != '\0'; count++) {
@@ -79,8 +77,6 @@ static int draw_region(const struct screen *screen, size_t region, const struct 
                 ? draw_command(area, y, paragraph.text)
                 : line_wrapped(area, y, 1, is_heading ? ROLE_TITLE : ROLE_TEXT, shown, NULL);
     }
-    strbuf_destroy(&paragraph);
-    strbuf_destroy(&text);
     return y + 1;
 }
 
@@ -106,9 +102,8 @@ static int return_draw(const struct screen *screen, const struct area *body, int
 }
 
 /* The next-step key opens it when it is due, so the key bar and the help need no entry. */
-static bool is_offered(const struct screen *screen)
+static bool is_offered(const struct screen *)
 {
-    (void)screen;
     return false;
 }
 

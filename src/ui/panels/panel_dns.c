@@ -22,12 +22,11 @@ struct dns_columns {
     int name, target; /* widths */
 };
 
-static int dns_want(const struct screen *screen, int cols)
+static int dns_want(const struct screen *screen, int)
 {
     uint32_t count = view_dns_count(screen->model);
     uint32_t most = screen->layout.is_wide ? ROWS_MOST : ROWS_MOST_NARROW;
 
-    (void)cols;
     return screen->layout.is_tight ? 0 : 1 + (int)(count < most ? count : most);
 }
 

@@ -260,12 +260,11 @@ static void draw_fold(const struct area *area, int y, const struct run_fold *fol
                 count == 1 ? "" : "s", fold->has_line ? "its" : "a run's", hint);
 }
 
-static int events_want(const struct screen *screen, int cols)
+static int events_want(const struct screen *screen, int)
 {
     size_t count = view_changes(screen->model) - count_start(screen->model);
     struct run_folds folds;
 
-    (void)cols;
     count_folds(screen->model, &folds);
     for (size_t i = 0; i < folds.count; i++) {
         count -= folds.rows[i].hidden > 0 ? folds.rows[i].hidden - 1 : 0;

@@ -57,9 +57,8 @@ void film_set_theme(struct film *film, const struct theme *theme)
 }
 
 /* Avoids the alternate screen, where a player that is stopped half-way would leave the terminal. */
-void film_begin(const struct film *film, struct strbuf *out)
+void film_begin(const struct film *, struct strbuf *out)
 {
-    (void)film;
     strbuf_put(out, "\033[?25l");
 }
 

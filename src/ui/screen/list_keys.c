@@ -210,7 +210,6 @@ static void copy_command(struct ui *ui, const char *command, const char *account
 void list_copy_command(struct ui *ui)
 {
     struct screen screen = ui_screen(ui, ui->model);
-    struct strbuf command;
     struct row_ref ref;
     size_t row;
 
@@ -219,7 +218,7 @@ void list_copy_command(struct ui *ui)
         return;
     }
     const struct panel *panel = panel_by_id(ui->state.focus);
-    strbuf_init(&command, ui->alloc);
+    TEXT_BUF_IN(command, ui->alloc);
     if (panel->command != NULL) {
         panel->command(&screen, row, &command);
     } else if (ref.stream != NULL) {
@@ -233,7 +232,6 @@ void list_copy_command(struct ui *ui)
     } else {
         copy_command(ui, command.text, ref.account);
     }
-    strbuf_destroy(&command);
 }
 
 /* ---- marks ---- */

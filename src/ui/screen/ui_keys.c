@@ -289,15 +289,12 @@ void ui_copy(struct ui *ui, const char *text)
 /* Copy the headline, and either the selected row or all that is below it. */
 static void copy_screen(struct ui *ui, bool is_whole)
 {
-    struct strbuf text;
-
-    strbuf_init(&text, ui->alloc);
+    TEXT_BUF_IN(text, ui->alloc);
     put_row(&ui->grid, ui->layout.verdict_row, false, &text);
     for (int y = ui->layout.top_rows; y < ui->grid.rows - 1; y++) {
         put_row(&ui->grid, y, !is_whole, &text);
     }
     ui_copy(ui, text.text);
-    strbuf_destroy(&text);
 }
 
 /* `:yank screen` copies the screen's text even where the key copies a name. */
@@ -387,9 +384,7 @@ static void open_danger(struct ui *ui, enum action action, const char *words)
 /* A verb's arguments follow the marked streams and a line feed, which cannot be typed. */
 static void open_for_marks(struct ui *ui, enum action action, const char *words)
 {
-    struct strbuf all;
-
-    strbuf_init(&all, ui->alloc);
+    TEXT_BUF_IN(all, ui->alloc);
     bool is_whole = marks_put(&ui->marks, &all);
     STRBUF_PUT(&all, "\n", words);
     if (is_whole && !all.has_failed && all.length < ACTION_WORDS_BYTES) {
@@ -398,7 +393,6 @@ static void open_for_marks(struct ui *ui, enum action action, const char *words)
         ui_show_message(ui, SEV_WARN,
                         "cannot open the form: the list of marked streams is too long");
     }
-    strbuf_destroy(&all);
 }
 
 static void put_stream_ref(const char *account, const char *stream, struct strbuf *out)
@@ -443,12 +437,11 @@ static void open_next(struct ui *ui)
 {
     struct acting_view acting;
     struct next_view step;
-    struct strbuf words;
 
     view_acting(ui->model, &acting);
     view_situation(ui->model, &step, &(struct alarms_view){0}, &(struct outage_view){0});
     enum action action = acting.hides_advice ? ACTION_RUN : top_step_action(&step);
-    strbuf_init(&words, alloc_heap());
+    TEXT_BUF(words);
     put_step_words(&step, &words);
     if (action == ACTION_NONE || words.has_failed) {
         char text[ADVICE_BYTES + 32];
@@ -460,7 +453,6 @@ static void open_next(struct ui *ui)
         ui_show_page(ui, PAGE_MAIN);
         open_danger(ui, action, action != ACTION_RUN ? words.text : "");
     }
-    strbuf_destroy(&words);
 }
 
 void ui_act(struct ui *ui, enum action action, const char *words)

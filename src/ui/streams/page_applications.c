@@ -136,10 +136,8 @@ static int draw_summary(const struct screen *screen, const struct area *area, in
 }
 
 /* With long names on a narrow screen, DETAIL gives way to the stream. ENTER still shows it. */
-static void widen(const struct screen *screen, const struct listing_visible *visible,
-                  struct column *at)
+static void widen(const struct screen *screen, const struct listing_visible *, struct column *at)
 {
-    (void)visible;
     column_widen(&at[COL_STREAM], at[COL_STREAM].want, LISTING_STREAM_COLS, 0);
     at[COL_DETAIL].rank =
         screen->root.cols < LAYOUT_WIDE_COLS && at[COL_STREAM].least > SHORT_NAME_COLS ? 4 : 0;

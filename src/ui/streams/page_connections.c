@@ -149,12 +149,10 @@ static void draw_cells(const struct screen *screen, size_t index, const struct l
     }
 }
 
-static void widen(const struct screen *screen, const struct listing_visible *visible,
-                  struct column *at)
+static void widen(const struct screen *screen, const struct listing_visible *, struct column *at)
 {
     char buffer[ADDRESS_BYTES];
 
-    (void)visible;
     listing_widen_for_servers(screen, &at[COL_SERVER]);
     for (size_t i = 0; i < count_slots(screen); i++) {
         const struct connection *row = &screen->connections->rows[i];

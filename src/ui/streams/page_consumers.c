@@ -188,12 +188,10 @@ static void draw_cells(const struct screen *screen, size_t index, const struct l
     column_value(row, &at[COL_AGE], FORM_AGE, &age);
 }
 
-static void widen(const struct screen *screen, const struct listing_visible *visible,
-                  struct column *at)
+static void widen(const struct screen *screen, const struct listing_visible *, struct column *at)
 {
     struct region_view region;
 
-    (void)visible;
     if (screen->state->scope.is_set) {
         at[COL_STREAM].head = NULL;
     }

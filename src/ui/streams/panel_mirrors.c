@@ -319,11 +319,10 @@ static void draw_title(const struct screen *screen, const struct area *area)
     header_end(&line, hint);
 }
 
-static int mirrors_want(const struct screen *screen, int cols)
+static int mirrors_want(const struct screen *screen, int)
 {
     size_t open = count_open(screen);
 
-    (void)cols;
     return 2 + (open > 0 ? (int)smaller(open, STREAM_TABLE_ROWS) : 1) +
            (open < screen->mirrors->count ? 1 : 0);
 }

@@ -123,9 +123,8 @@ static void put_title(struct term *term, const char *title)
 static void enter_raw_mode(struct term *term)
 {
     struct termios raw = term->cooked;
-    struct strbuf restore;
 
-    strbuf_init(&restore, alloc_heap());
+    TEXT_BUF(restore);
     if (term->is_modern) {
         strbuf_put(&restore, "\033\\"); /* terminates a string cut off by a crash */
         strbuf_put(&restore, sync_end);
@@ -139,7 +138,6 @@ static void enter_raw_mode(struct term *term)
     }
     term_ncurses_put_leave(term->ncurses, &restore);
     term_restore_arm(term->fd, &term->cooked, restore.text, restore.length);
-    strbuf_destroy(&restore);
 
     raw.c_iflag &= ~(tcflag_t)(IXON | IXOFF | ICRNL | INLCR | IGNCR | ISTRIP | BRKINT | PARMRK);
     raw.c_lflag &= ~(tcflag_t)(ICANON | ECHO | ECHONL | IEXTEN | ISIG);
@@ -199,7 +197,10 @@ static enum fs_status term_open(struct term *term, const struct term_options *op
     (void)term_size(term, &cols, &rows);
     term->ncurses = term_ncurses_create(name, options->theme, is_mono, cols, rows, err);
     if (term->ncurses == NULL) {
-        return err == NULL || err->status == ST_OK ? ST_IO : err->status;
+        if (err == NULL || err->status == ST_OK) {
+            return ST_IO;
+        }
+        return err->status;
     }
     (void)term_ncurses_set_background(term->ncurses,
                                       color_background_of_variable(getenv("COLORFGBG")));
@@ -207,9 +208,11 @@ static enum fs_status term_open(struct term *term, const struct term_options *op
     return ST_OK;
 }
 
+DEFINE_AUTO(term_destroy, struct term *)
+
 enum fs_status term_create(const struct term_options *options, struct term **out, struct err *err)
 {
-    struct term *term = calloc(1, sizeof(*term));
+    AUTO(term_destroy_at) struct term *term = calloc(1, sizeof(*term));
     enum fs_status status;
 
     *out = NULL;
@@ -218,11 +221,8 @@ enum fs_status term_create(const struct term_options *options, struct term **out
     }
     term->fd = -1;
     status = term_open(term, options, err);
-    if (status != ST_OK) {
-        term_destroy(term);
-        return status;
-    }
-    *out = term;
+    TRY(status);
+    *out = TAKE(term);
     return ST_OK;
 }
 

@@ -165,7 +165,7 @@ static bool open_screen(struct term_ncurses *self, const char *name, struct err 
         if (self->memory_fd >= 0) {
             close(self->memory_fd);
         }
-        err_set(err, ST_IO, "cannot create the terminal's frame buffer in memory");
+        (void)err_set(err, ST_IO, "cannot create the terminal's frame buffer in memory");
         return false;
     }
     self->screen = new_screen(name, self->file);
@@ -174,13 +174,14 @@ static bool open_screen(struct term_ncurses *self, const char *name, struct err 
     }
     if (self->screen == NULL) {
         fclose(self->file);
-        err_set(err, ST_UNSUPPORTED, "terminfo has no entry for TERM=%s", name);
+        (void)err_set(err, ST_UNSUPPORTED, "terminfo has no entry for TERM=%s", name);
         return false;
     }
     if (cursor_address == NULL) {
         delscreen(self->screen);
         fclose(self->file);
-        err_set(err, ST_UNSUPPORTED, "this terminal (TERM=%s) cannot position the cursor", name);
+        (void)err_set(err, ST_UNSUPPORTED, "this terminal (TERM=%s) cannot position the cursor",
+                      name);
         return false;
     }
     return true;
@@ -192,7 +193,7 @@ struct term_ncurses *term_ncurses_create(const char *name, const struct theme *t
     struct term_ncurses *self = calloc(1, sizeof(*self));
 
     if (self == NULL) {
-        err_set(err, ST_NO_MEMORY, "cannot open the terminal: out of memory");
+        (void)err_set(err, ST_NO_MEMORY, "cannot open the terminal: out of memory");
         return NULL;
     }
     if (!open_screen(self, name, err)) {
@@ -246,16 +247,14 @@ static void put_capability(const char *capability, struct strbuf *out)
     }
 }
 
-void term_ncurses_put_enter(const struct term_ncurses *self, struct strbuf *out)
+void term_ncurses_put_enter(const struct term_ncurses *, struct strbuf *out)
 {
-    (void)self;
     put_capability(enter_ca_mode, out);
     put_capability(cursor_invisible, out);
 }
 
-void term_ncurses_put_leave(const struct term_ncurses *self, struct strbuf *out)
+void term_ncurses_put_leave(const struct term_ncurses *, struct strbuf *out)
 {
-    (void)self;
     put_capability(exit_attribute_mode, out);
     put_capability(orig_pair, out);
     if (exit_ca_mode == NULL) {

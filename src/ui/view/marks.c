@@ -85,10 +85,9 @@ bool marks_has(const struct stream_marks *marks, const char *account, const char
 /* NULL if the list has no space for it, or out of memory. */
 static char *make_ref(struct stream_marks *marks, const char *account, const char *stream)
 {
-    struct strbuf text;
     char *ref = NULL;
 
-    strbuf_init(&text, marks->alloc);
+    TEXT_BUF_IN(text, marks->alloc);
     stream_ref_put(&text, account);
     strbuf_put_char(&text, '/');
     stream_ref_put(&text, stream);
@@ -99,7 +98,6 @@ static char *make_ref(struct stream_marks *marks, const char *account, const cha
         memcpy(ref, text.text, text.length + 1);
         marks->ref_bytes += text.length + 1;
     }
-    strbuf_destroy(&text);
     return ref;
 }
 
