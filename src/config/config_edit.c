@@ -169,14 +169,13 @@ enum fs_status config_edit_set(struct strbuf *text, const char *parent, const ch
                                const char *value, struct err *err)
 {
     struct edit_ctx ctx = {.text = text->text, .parent = parent, .key = key};
-    struct strbuf changed;
     strbuf_init(&ctx.comments, text->alloc);
-    strbuf_init(&changed, text->alloc);
+    TEXT_BUF_IN(changed, text->alloc);
     enum fs_status status =
         yaml_scan(text->text, text->length, CONFIG_MAX_ANCHORS, locate, &ctx, err);
     put_changed(&ctx, value, &changed);
     if (text->has_failed || changed.has_failed || ctx.comments.has_failed) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        status = err_no_memory(err);
     } else if (status != ST_OK || !ctx.has_place || !is_yaml(&changed)) {
         status = err_set(err, ST_INVALID,
                          "cannot set %s/%s in the configuration: write that section as a plain "
@@ -187,7 +186,6 @@ enum fs_status config_edit_set(struct strbuf *text, const char *parent, const ch
         *text = changed;
         changed = old;
     }
-    strbuf_destroy(&changed);
     strbuf_destroy(&ctx.comments);
     return status;
 }

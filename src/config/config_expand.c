@@ -228,8 +228,7 @@ void config_mask_problems(const struct config *config, struct config_problems *p
 {
     for (size_t i = first; i < problems->count; i++) {
         char *text = problems->rows[i].text;
-        struct strbuf masked;
-        strbuf_init(&masked, alloc_heap());
+        TEXT_BUF(masked);
         for (const char *at = text; *at != '\0';) {
             const struct config_expansion *row = expansion_at(config, at);
             strbuf_put_bytes(&masked, row != NULL ? row->written : at,
@@ -237,6 +236,5 @@ void config_mask_problems(const struct config *config, struct config_problems *p
             at += row != NULL ? strlen(row->value) : 1;
         }
         text_copy(text, sizeof(problems->rows[i].text), masked.text);
-        strbuf_destroy(&masked);
     }
 }

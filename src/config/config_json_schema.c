@@ -315,8 +315,7 @@ static void put_indented(struct strbuf *out, const char *json)
 
 void config_put_json_schema(struct strbuf *out)
 {
-    struct strbuf compact;
-    strbuf_init(&compact, alloc_heap());
+    TEXT_BUF(compact);
     struct writer writer = {.json = json_out_object(&compact)};
     struct json_out *json = &writer.json;
     strbuf_init(&writer.text, alloc_heap());
@@ -336,5 +335,4 @@ void config_put_json_schema(struct strbuf *out)
     put_indented(out, compact.text);
     out->has_failed = out->has_failed || compact.has_failed || writer.text.has_failed;
     strbuf_destroy(&writer.text);
-    strbuf_destroy(&compact);
 }

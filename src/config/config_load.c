@@ -94,7 +94,9 @@ enum fs_status config_load(const char *path, struct config *out, struct config_p
     if (status == ST_OK || status == ST_FULL) {
         status = config_parse_env(text.text, text.length, get_variable, out, problems);
         check_mode(&info, out, problems);
-        status = status == ST_OK && problems->errors > 0 ? ST_INVALID : status;
+        if (status == ST_OK && problems->errors > 0) {
+            status = ST_INVALID;
+        }
     } else if (status == ST_REFUSED) {
         config_problem_add(problems, CONFIG_ERROR, whole_file, "is not a regular file");
         status = ST_IO;

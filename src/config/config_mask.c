@@ -107,8 +107,7 @@ void config_mask_value(enum config_kind kind, const char *text, size_t length, c
     const char *end = text + length;
     const char *mark = memmem(text, length, "://", 3);
     bool has_scheme = mark != NULL && find_any(text, mark, ":=@?\n") == mark;
-    struct strbuf masked;
-    strbuf_init(&masked, alloc_wiped());
+    SECRET_BUF(masked);
     if (has_scheme || may_lack_scheme(kind)) {
         put_range(&masked, text, has_scheme ? mark + 3 : text);
         put_url(&masked, has_scheme ? mark + 3 : text, end, true);
@@ -121,7 +120,6 @@ void config_mask_value(enum config_kind kind, const char *text, size_t length, c
     bool is_key = kind == KIND_PATH && nats_secret_name(masked.text) != masked.text;
     (void)text_clean(out, out_bytes, is_key ? CONFIG_MASK : masked.text,
                      is_key ? strlen(CONFIG_MASK) : masked.length);
-    strbuf_destroy(&masked);
 }
 
 bool config_mask_is_secret_name(const char *name, size_t length)

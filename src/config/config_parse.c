@@ -72,15 +72,13 @@ void config_problem_add(struct config_problems *problems, unsigned severity,
     struct config_problem problem = {.severity = (enum config_severity)severity, .place = place};
     char
         text[CONFIG_SCALAR_BYTES]; /* a URL that is cut first could lose the @ after its password */
-    struct strbuf masked;
     va_list args;
     va_start(args, format);
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
-    strbuf_init(&masked, alloc_heap());
+    TEXT_BUF(masked);
     config_mask_urls(&masked, text);
     text_copy(problem.text, sizeof(problem.text), masked.text);
-    strbuf_destroy(&masked);
     if (is_known(problems, &problem)) {
         return;
     }

@@ -47,15 +47,12 @@ static bool is_plain(const char *text)
 static void put_masked(struct strbuf *out, typeof(step_mask_text) *mask, const char *text,
                        const char *context)
 {
-    struct strbuf urls, masked;
-    strbuf_init(&urls, alloc_heap());
-    strbuf_init(&masked, alloc_heap());
+    TEXT_BUF(urls);
+    TEXT_BUF(masked);
     config_mask_urls(&urls, text);
     mask(&masked, urls.text, context, NULL);
     /* A JSON string is a YAML one. */
     (is_plain(masked.text) ? strbuf_put : strbuf_put_json)(out, masked.text);
-    strbuf_destroy(&urls);
-    strbuf_destroy(&masked);
 }
 
 static void put_text(struct strbuf *out, const char *text)

@@ -188,7 +188,10 @@ static enum fs_status load_single(const char *text, size_t length, yaml_document
     }
     yaml_parser_set_input_string(&parser, (const unsigned char *)text, length);
     enum fs_status status = load_next(&parser, out);
-    enum fs_status next = status == ST_OK ? load_next(&parser, &second) : status;
+    enum fs_status next = status;
+    if (status == ST_OK) {
+        next = load_next(&parser, &second);
+    }
     if (status == ST_NOT_FOUND) {
         config_problem_add(problems, CONFIG_ERROR, (struct config_place){1, 1},
                            "the file is empty");
@@ -226,20 +229,21 @@ enum fs_status config_yaml_load(const char *text, size_t length, yaml_document_t
                                 struct config_problems *problems)
 {
     bool is_yaml = false;
-    enum fs_status status = check_limits(text, length, problems, &is_yaml);
-    if (status != ST_OK || is_yaml) {
-        return status != ST_OK ? status : load_single(text, length, out, problems);
+    TRY(check_limits(text, length, problems, &is_yaml));
+    if (is_yaml) {
+        return load_single(text, length, out, problems);
     }
-    char *copy = calloc(1, length + 1);
+    AUTO_FREE char *copy = calloc(1, length + 1);
     if (copy == NULL) {
         return ST_NO_MEMORY;
     }
     memcpy(copy, text, length);
     blank_idle_tabs(copy, length);
-    status = check_limits(copy, length, problems, &is_yaml);
-    status = status != ST_OK ? status : load_single(copy, length, out, problems);
+    enum fs_status status = check_limits(copy, length, problems, &is_yaml);
+    if (status == ST_OK) {
+        status = load_single(copy, length, out, problems);
+    }
     explicit_bzero(copy, length);
-    free(copy);
     return status;
 }
 

@@ -118,7 +118,7 @@ static enum fs_status fetch_command(const char *command, int cancel_fd, bool quo
                                        .max_output_bytes = SECRET_MAX_BYTES - 1,
                                        .inherits_descriptors = true,
                                        .cancel_fd = &cancel_fd};
-    struct subprocess_result result;
+    AUTO(subprocess_result_end) struct subprocess_result result = {0};
     struct err why = {0};
     char quote[REDACT_BYTES] = "";
     enum fs_status status = subprocess_run(&program, &result, &why);
@@ -129,12 +129,10 @@ static enum fs_status fetch_command(const char *command, int cancel_fd, bool quo
     if (status != ST_OK) {
         (void)err_set(err, status, "%s%s%s", why.text, quote[0] != '\0' ? ": " : "", quote);
     }
-    if (status == ST_OK) {
-        strbuf_put_bytes(text, result.output.text, result.output.length);
-        status = nats_secret_trim(text, &why);
-        status = status == ST_OK ? ST_OK : err_set(err, status, "command: %s", why.text);
-    }
-    subprocess_result_end(&result);
+    TRY(status);
+    strbuf_put_bytes(text, result.output.text, result.output.length);
+    status = nats_secret_trim(text, &why);
+    status = status == ST_OK ? ST_OK : err_set(err, status, "command: %s", why.text);
     return status;
 }
 
@@ -203,23 +201,19 @@ static enum fs_status fetch_trimmed(const struct config_secret *secret, const ch
         return ST_OK;
     }
     secret_forbid_core();
-    struct strbuf value;
-    strbuf_init(&value, alloc_wiped());
+    SECRET_BUF(value);
     enum fs_status status = fetch(secret, config_path, cancel_fd, quotes_errors, &value, err);
     if (status != ST_OK && secret->source != SECRET_COMMAND &&
         (secret->written != NULL || !secret_has_public_name(secret, config_path))) {
         report_unnamed(secret, status, err);
     }
-    if (status == ST_OK && value.length == 0) {
-        status = err_set(err, ST_INVALID, "the secret on line %u of the config is empty",
-                         secret->place.line);
+    TRY(status);
+    if (value.length == 0) {
+        return err_set(err, ST_INVALID, "the secret on line %u of the config is empty",
+                       secret->place.line);
     }
-    if (status == ST_OK) {
-        *text = strdup(value.text);
-        status = *text != NULL ? ST_OK : err_set(err, ST_NO_MEMORY, "out of memory");
-    }
-    strbuf_destroy(&value);
-    return status;
+    *text = strdup(value.text);
+    return *text != NULL ? ST_OK : err_no_memory(err);
 }
 
 enum fs_status secret_fetch(const struct config_secret *secret, const char *config_path,
