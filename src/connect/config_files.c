@@ -99,11 +99,9 @@ static void scan_files(struct scan *scan, enum config_reader reader)
 
 bool config_files_inspect(struct config_files *files, const struct config *config)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     config_show(config, &text);
     uint64_t settings = hash_bytes(HASH_SEED, text.text, text.length);
-    strbuf_destroy(&text);
     struct scan scan = {.config = config, .hash = settings};
     scan_files(&scan, files->reader);
     bool has_changed = scan.hash != files->all;
@@ -131,7 +129,7 @@ static const char *first_error(const struct config_problems *problems)
 struct config *config_files_reload(struct config_files *files, const char *path)
 {
     struct config *config = calloc(1, sizeof(*config));
-    struct config_problems *problems = calloc(1, sizeof(*problems));
+    AUTO_FREE struct config_problems *problems = calloc(1, sizeof(*problems));
     bool is_loaded =
         config != NULL && problems != NULL && config_load(path, config, problems) == ST_OK;
     if (!is_loaded) {
@@ -139,7 +137,6 @@ struct config *config_files_reload(struct config_files *files, const char *path)
         err_reset(&files->problem);
         (void)err_set(&files->problem, ST_INVALID, "%.200s: %s", path, first_error(problems));
     }
-    free(problems);
     if (is_loaded && config_files_inspect(files, config)) {
         return config;
     }

@@ -234,7 +234,7 @@ static void check_cluster_url(const struct reach *reach, const struct config_kub
         }
         return;
     }
-    struct kube_client *view = NULL;
+    AUTO(kube_close_at) struct kube_client *view = NULL;
     if (kube_connect(&view, reach->config, cluster->region, KUBE_IDENTITY_VIEW, &err) == ST_OK &&
         kube_overlap(view, client) == KUBE_SHARES_NOTHING) {
         (void)snprintf(text, sizeof(text),
@@ -243,7 +243,6 @@ static void check_cluster_url(const struct reach *reach, const struct config_kub
                        cluster->region);
         report(reach, CONFIG_WARNING, cluster->place, text);
     }
-    kube_close(view);
 }
 
 /* Opening a client reads its files, and runs no exec plugin. */
@@ -251,7 +250,7 @@ static void check_clusters(const struct reach *reach, enum kube_identity identit
 {
     const struct config_kube_cluster *cluster = NULL;
     for (size_t i = 0; (cluster = config_kube_cluster_at(reach->config, i)) != NULL; i++) {
-        struct kube_client *client = NULL;
+        AUTO(kube_close_at) struct kube_client *client = NULL;
         struct err err = {0};
         char text[ERR_TEXT_BYTES];
         if (identity == KUBE_IDENTITY_OPERATOR && cluster->operate_context == NULL) {
@@ -267,7 +266,6 @@ static void check_clusters(const struct reach *reach, enum kube_identity identit
                            kube_context(client), kube_warning(client));
             report(reach, CONFIG_WARNING, cluster->place, text);
         }
-        kube_close(client);
     }
 }
 

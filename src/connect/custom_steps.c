@@ -45,7 +45,7 @@ static void *allocate(struct owned_call *own, size_t bytes)
 {
     struct block *block = calloc(1, sizeof(*block) + bytes);
     if (block == NULL) {
-        own->status = err_set(own->err, ST_NO_MEMORY, "out of memory");
+        own->status = err_no_memory(own->err);
         return NULL;
     }
     *block = (struct block){.next = own->blocks, .bytes = bytes};
@@ -66,15 +66,12 @@ static const char *join(struct owned_call *own, const char *first, const char *s
 
 static const char *fill(struct owned_call *own, const char *template)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_wiped());
+    SECRET_BUF(text);
     placeholders_fill(template, own->values, &text);
     if (text.has_failed) {
-        own->status = err_set(own->err, ST_NO_MEMORY, "out of memory");
+        own->status = err_no_memory(own->err);
     }
-    const char *filled = join(own, text.text, "", "");
-    strbuf_destroy(&text);
-    return filled;
+    return join(own, text.text, "", "");
 }
 
 static const char *path_of(struct owned_call *own, const char *written)
@@ -197,11 +194,10 @@ static void make_request(struct owned_call *own, const struct config_step_http *
 /* Begin the list of secrets with the literals that plans hide. False without memory. */
 static bool list_secrets(struct owned_call *own, const struct config_step *entry)
 {
-    struct strbuf literals;
     size_t count = 0;
-    strbuf_init(&literals, alloc_wiped());
+    SECRET_BUF(literals);
     if (!config_step_secrets(own->config, entry, &literals)) {
-        own->status = err_set(own->err, ST_NO_MEMORY, "out of memory");
+        own->status = err_no_memory(own->err);
     }
     for (size_t at = 0; at < literals.length; at++) {
         count += literals.text[at] == '\0';
@@ -212,7 +208,6 @@ static bool list_secrets(struct owned_call *own, const struct config_step *entry
          at += strlen(at) + 1) {
         own->secrets[own->secret_count++] = join(own, at, "", "");
     }
-    strbuf_destroy(&literals);
     return own->status == ST_OK;
 }
 
@@ -240,7 +235,7 @@ enum fs_status custom_call_open(const struct config *config, const struct custom
     }
     struct owned_call *own = malloc(sizeof(*own));
     if (own == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     *own = (struct owned_call){
         .call = {.timeout_ns = entry->timeout_ns},
@@ -269,12 +264,11 @@ enum fs_status custom_call_open(const struct config *config, const struct custom
 
 void custom_call_close(struct custom_call *call)
 {
-    struct owned_call *own = (struct owned_call *)call;
+    AUTO_FREE struct owned_call *own = (struct owned_call *)call;
     while (own->blocks != NULL) {
         struct block *next = own->blocks->next;
         explicit_bzero(own->blocks->data, own->blocks->bytes);
         free(own->blocks);
         own->blocks = next;
     }
-    free(own);
 }

@@ -94,11 +94,10 @@ static enum fs_status check_values(const struct config *config, const struct con
                                    struct err *err)
 {
     const struct config_step_value *rows = list->rows;
-    enum fs_status status = ST_OK;
-    for (size_t i = 0; i < list->count && status == ST_OK; i++) {
-        status = check_secret(config, &rows[i].secret, rows[i].name, err);
+    for (size_t i = 0; i < list->count; i++) {
+        TRY(check_secret(config, &rows[i].secret, rows[i].name, err));
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status check_step(const struct config *config, const struct config_step *step,
@@ -109,12 +108,11 @@ static enum fs_status check_step(const struct config *config, const struct confi
         return err_set(err, ST_NOT_FOUND, "the CA file %.150s cannot be read",
                        config_shown(config, ca_file));
     }
-    enum fs_status status = check_program(config, &step->command, err);
-    status = status == ST_OK ? check_program(config, &step->verify, err) : status;
-    status =
-        status == ST_OK ? check_secret(config, &step->http.secret_url, "the URL", err) : status;
-    status = status == ST_OK ? check_values(config, &step->http.headers, err) : status;
-    return status == ST_OK ? check_values(config, &step->env, err) : status;
+    TRY(check_program(config, &step->command, err));
+    TRY(check_program(config, &step->verify, err));
+    TRY(check_secret(config, &step->http.secret_url, "the URL", err));
+    TRY(check_values(config, &step->http.headers, err));
+    return check_values(config, &step->env, err);
 }
 
 struct custom_steps custom_steps_check(const struct config *config, enum plan_verb verb,

@@ -53,7 +53,7 @@ enum fs_status dns_arc_collect(const struct config_provider *provider,
     if (setup == NULL || setup->endpoints == NULL || setup->controls == NULL ||
         setup->targets == NULL) {
         dns_arc_free(setup);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     fill(setup, provider, records, count);
     *out = setup;

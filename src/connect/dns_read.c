@@ -136,13 +136,11 @@ static void find_lacks(const struct provider *provider, const struct record_set 
                                                        .ttl_s = set->ttl_s,
                                                        .values = out->targets[i].values,
                                                        .value_count = out->targets[i].value_count}};
-        struct strbuf request;
         struct err err = {0};
-        strbuf_init(&request, alloc_heap());
+        TEXT_BUF(request);
         if (provider_print(provider, &change, 1, "", &request, &err) == ST_INVALID) {
             lacks[i] = strdup(err.text);
         }
-        strbuf_destroy(&request);
     }
     out->lacks = lacks;
 }
@@ -222,11 +220,10 @@ static void read_together(struct dns_asking *job, struct record_set *wanted)
 static void *read_provider(void *context)
 {
     struct dns_asking *job = context;
-    struct record_set *wanted = calloc(count_of(job->records), sizeof(*wanted));
+    AUTO_FREE struct record_set *wanted = calloc(count_of(job->records), sizeof(*wanted));
     if (wanted != NULL) {
         read_together(job, wanted);
     }
-    free(wanted);
     return NULL;
 }
 

@@ -31,20 +31,17 @@ static enum fs_status fetch(void *context, struct strbuf *out, struct err *err)
         strbuf_put(out, text);
     }
     secret_forget(text);
-    return status == ST_OK && out->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                              : status;
+    TRY(status);
+    return strbuf_check(out, err);
 }
 
 /* ---- the configuration's side ---- */
 
 static char *normalise_alias(const char *value)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     (void)alias_put(&text, value, strlen(value));
-    char *out = text.has_failed ? NULL : strdup(text.text);
-    strbuf_destroy(&text);
-    return out;
+    return text.has_failed ? NULL : strdup(text.text);
 }
 
 /* Copy a value in canonical form: addresses in their shortest form, names in lower case with a
@@ -265,12 +262,10 @@ const struct run_provider *dns_records_providers(const struct dns_records *recor
 void dns_records_print(struct dns_records *records, struct plan *plan)
 {
     for (uint32_t i = 0; records != NULL && i < plan->step_count; i++) {
-        struct strbuf text;
-        strbuf_init(&text, alloc_heap());
+        TEXT_BUF(text);
         if (step_kind_has(plan->steps[i].kind, STEP_CHANGES_DNS) &&
             flip_print(&plan->steps[i], records->providers, records->count, &text, NULL) == ST_OK) {
             plan_show_request(plan, i, text.text);
         }
-        strbuf_destroy(&text);
     }
 }

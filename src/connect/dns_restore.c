@@ -55,14 +55,10 @@ static bool can_write(const struct provider *provider, const struct record_set *
 static bool is_same_request(const struct provider *provider, const struct record_set *before,
                             const struct record_set *a, const struct record_set *b)
 {
-    struct strbuf first, second;
-    strbuf_init(&first, alloc_heap());
-    strbuf_init(&second, alloc_heap());
-    bool is_same = can_write(provider, before, a, &first) &&
-                   can_write(provider, before, b, &second) && strcmp(first.text, second.text) == 0;
-    strbuf_destroy(&first);
-    strbuf_destroy(&second);
-    return is_same;
+    TEXT_BUF(first);
+    TEXT_BUF(second);
+    return can_write(provider, before, a, &first) && can_write(provider, before, b, &second) &&
+           strcmp(first.text, second.text) == 0;
 }
 
 static bool is_own_note(const char *note)

@@ -51,13 +51,11 @@ static enum fs_status open_context(struct kube_client **out, const struct config
     }
     const char *given = config_kube_kubeconfig(config, cluster);
     struct err cause = {0};
-    struct strbuf paths;
-    strbuf_init(&paths, alloc_heap());
+    TEXT_BUF(paths);
     secret_forbid_core();
     enum fs_status status = given == NULL || put_paths(&paths, given, config->path)
                                 ? kube_open(out, given != NULL ? paths.text : NULL, context, &cause)
                                 : err_set(&cause, ST_INVALID, "the kubeconfig's path is too long");
-    strbuf_destroy(&paths);
     return status == ST_OK ? ST_OK : err_set(err, status, "kubernetes %s: %s", key, cause.text);
 }
 
@@ -85,7 +83,7 @@ static struct kube_client *open_neighbour(const struct config *config, const cha
 static bool read_uid(struct kube_client *client, const char *path, int64_t until_ns,
                      char uid[UID_BYTES])
 {
-    struct kube_response response = {0};
+    AUTO(kube_response_end) struct kube_response response = {0};
     const struct kube_request request = {.path = path, .timeout_ns = until_ns - clock_mono_ns()};
     bool is_list = strchr(path, '?') != NULL;
     bool is_known = false;
@@ -98,7 +96,6 @@ static bool read_uid(struct kube_client *client, const char *path, int64_t until
                        : json_get_text(is_list ? items.item : body, "metadata.uid", uid, UID_BYTES);
     }
     is_known = is_known || (!is_list && response.status == 404);
-    kube_response_end(&response);
     return is_known;
 }
 
@@ -191,19 +188,14 @@ static enum fs_status check_operator(const struct config *config, const char *re
 enum fs_status kube_connect(struct kube_client **out, const struct config *config,
                             const char *region, enum kube_identity identity, struct err *err)
 {
-    struct kube_client *client = NULL;
-    enum fs_status status = open_context(&client, config, region, identity, err);
-    if (status == ST_OK && identity == KUBE_IDENTITY_OPERATOR) {
-        struct kube_client *view = NULL;
+    AUTO(kube_close_at) struct kube_client *client = NULL;
+    TRY(open_context(&client, config, region, identity, err));
+    if (identity == KUBE_IDENTITY_OPERATOR) {
+        AUTO(kube_close_at) struct kube_client *view = NULL;
         (void)open_context(&view, config, region, KUBE_IDENTITY_VIEW, &(struct err){0});
-        status = check_operator(config, region, view, client, err);
-        kube_close(view);
+        TRY(check_operator(config, region, view, client, err));
     }
-    if (status != ST_OK) {
-        kube_close(client);
-        return status;
-    }
-    *out = client;
+    *out = TAKE(client);
     return ST_OK;
 }
 
@@ -232,13 +224,10 @@ struct comparison {
 static bool read_step_uid(struct kube_client *client, const struct kube_step *step, bool by_list,
                           int64_t until_ns, char uid[UID_BYTES])
 {
-    struct strbuf path;
-    strbuf_init(&path, alloc_heap());
+    TEXT_BUF(path);
     strbuf_printf(&path, "/apis/%s/namespaces/%s/%s%s%s", step->api, step->namespace,
                   step->resource, by_list ? "?fieldSelector=metadata.name%3D" : "/", step->name);
-    bool is_known = !path.has_failed && read_uid(client, path.text, until_ns, uid);
-    strbuf_destroy(&path);
-    return is_known;
+    return !path.has_failed && read_uid(client, path.text, until_ns, uid);
 }
 
 /* An object that only the operator finds may just have been created, so the next one is tried too. */
@@ -325,7 +314,7 @@ enum fs_status kube_check_same(const struct config *config, const char *region,
                                const struct kube_evidence *evidence, int64_t until_ns,
                                struct err *err)
 {
-    struct kube_client *view = NULL;
+    AUTO(kube_close_at) struct kube_client *view = NULL;
     struct err of_others = {0}, of_own = {0};
     /* Either cluster may be dead, and must leave time to ask the other. */
     int64_t half_ns = until_ns - (until_ns - clock_mono_ns()) / 2;
@@ -336,7 +325,6 @@ enum fs_status kube_check_same(const struct config *config, const char *region,
     if (others != ST_REFUSED && (view == NULL || kube_overlap(view, operator_client) < proof)) {
         (void)check_own(region, view, operator_client, evidence, until_ns, &of_own);
     }
-    kube_close(view);
     const struct err *worst =
         of_own.status == ST_REFUSED || of_others.status == ST_OK ? &of_own : &of_others;
     return worst->status == ST_OK ? ST_OK : err_set(err, worst->status, "%s", worst->text);

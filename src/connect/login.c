@@ -48,7 +48,7 @@ static enum fs_status keep_path(struct login *login, const char *path, const cha
     }
     char *copy = strdup(room);
     if (copy == NULL) {
-        return err_set(&login->err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(&login->err);
     }
     *out = own_text(login, copy);
     return ST_OK;
@@ -58,49 +58,38 @@ static enum fs_status keep_path(struct login *login, const char *path, const cha
 static enum fs_status fetch_key(struct login *login, const struct config_secret *secret,
                                 const char *config_path, const char **text, const char **path)
 {
-    enum fs_status status = fetch(login, secret, config_path, text);
-    return status == ST_OK && secret->source == SECRET_FILE
-               ? keep_path(login, secret->text, config_path, path)
-               : status;
+    TRY(fetch(login, secret, config_path, text));
+    return secret->source == SECRET_FILE ? keep_path(login, secret->text, config_path, path)
+                                         : ST_OK;
 }
 
 static enum fs_status fetch_login(struct login *login, const struct config_login *which,
                                   const char *config_path)
 {
     struct nats_login *out = &login->login;
-    enum fs_status status = fetch(login, &which->user, config_path, &out->user);
-    if (status == ST_OK) {
-        status = fetch(login, &which->password, config_path, &out->password);
-    }
-    if (status == ST_OK) {
-        status = fetch(login, &which->token, config_path, &out->token);
-    }
-    if (status == ST_OK) {
-        status = fetch_key(login, &which->nkey, config_path, &out->nkey, &out->nkey_file);
-    }
-    if (status == ST_OK) {
-        status = fetch_key(login, &which->creds, config_path, &out->creds, &out->creds_file);
-    }
-    return status;
+    TRY(fetch(login, &which->user, config_path, &out->user));
+    TRY(fetch(login, &which->password, config_path, &out->password));
+    TRY(fetch(login, &which->token, config_path, &out->token));
+    TRY(fetch_key(login, &which->nkey, config_path, &out->nkey, &out->nkey_file));
+    return fetch_key(login, &which->creds, config_path, &out->creds, &out->creds_file);
 }
 
 static enum fs_status fetch_tls(struct login *login, const struct config_tls *tls,
                                 const char *config_path)
 {
-    enum fs_status status = ST_OK;
     login->login.use_tls = login->login.use_tls || tls->place.line != 0;
     login->login.tls_first = login->login.tls_first || tls->is_first;
     if (tls->ca != NULL) {
-        status = keep_path(login, tls->ca, config_path, &login->login.ca_file);
+        TRY(keep_path(login, tls->ca, config_path, &login->login.ca_file));
     }
-    if (status == ST_OK && tls->cert != NULL) {
-        status = keep_path(login, tls->cert, config_path, &login->login.cert_file);
+    if (tls->cert != NULL) {
+        TRY(keep_path(login, tls->cert, config_path, &login->login.cert_file));
     }
-    if (status == ST_OK && tls->key != NULL) {
+    if (tls->key != NULL) {
         secret_forbid_core();
-        status = keep_path(login, tls->key, config_path, &login->login.key_file);
+        TRY(keep_path(login, tls->key, config_path, &login->login.key_file));
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status login_read_context(struct nats_context *out, const char *name,
@@ -124,16 +113,14 @@ enum fs_status login_read_context(struct nats_context *out, const char *name,
 static enum fs_status use_region_context(struct login *login, const char *config_path,
                                          bool with_login)
 {
-    enum fs_status status = login_read_context(&login->context, login->region->nats.context,
-                                               config_path, with_login, &login->err);
-    if (status == ST_OK) {
-        login->has_context = true;
-        login->urls = (const char *const *)login->context.urls;
-        login->url_count = login->context.url_count;
-        login->inbox_prefix = login->context.inbox_prefix;
-        login->login = login->context.login;
-    }
-    return status;
+    TRY(login_read_context(&login->context, login->region->nats.context, config_path, with_login,
+                           &login->err));
+    login->has_context = true;
+    login->urls = (const char *const *)login->context.urls;
+    login->url_count = login->context.url_count;
+    login->inbox_prefix = login->context.inbox_prefix;
+    login->login = login->context.login;
+    return ST_OK;
 }
 
 /*
@@ -143,10 +130,7 @@ static enum fs_status use_region_context(struct login *login, const char *config
 static enum fs_status use_login_context(struct login *login, const char *name,
                                         const char *config_path)
 {
-    enum fs_status status = login_read_context(&login->named, name, config_path, true, &login->err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(login_read_context(&login->named, name, config_path, true, &login->err));
     const struct nats_login region = login->login;
     struct nats_login *out = &login->login;
     *out = login->named.login;

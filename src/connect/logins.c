@@ -88,11 +88,9 @@ static enum fs_status begin(struct one_login *one, struct err *err)
     return worker_start(&one->worker, one->logins->options.loop_queue, &job, err);
 }
 
-static void on_retry(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_retry(struct ev_loop *, ev_timer *timer, int)
 {
     struct one_login *one = timer->data;
-    (void)loop;
-    (void)events;
     struct err err = {0};
     enum fs_status status = begin(one, &err); /* the job now owns the login */
     if (status != ST_OK) {
@@ -146,7 +144,7 @@ enum fs_status logins_start(struct logins **out, const struct logins_options *op
     }
     struct logins *logins = calloc(1, sizeof(*logins) + count * sizeof(logins->all[0]));
     if (logins == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     *out = logins;
     logins->options = *options;

@@ -131,8 +131,8 @@ static enum fs_status connect_all(struct operator_link *link,
                    ? err_set(err, failed->status, "%s: %s", failed->region->name, failed->err.text)
                    : err_set(err, ST_NOT_FOUND, "the configuration has no nats.operator login");
     }
-    enum fs_status status = nats_lib_open(err);
-    return status == ST_OK ? api_open(&link->api, &wanted, err) : status;
+    TRY(nats_lib_open(err));
+    return api_open(&link->api, &wanted, err);
 }
 
 enum fs_status operator_open(struct operator_link **out, const struct operator_options *options,
@@ -141,12 +141,11 @@ enum fs_status operator_open(struct operator_link **out, const struct operator_o
     const struct config_region *regions = options->config->regions.rows;
     size_t most = most_logins(options->config);
     struct operator_link *link = calloc(1, sizeof(*link) + most * sizeof(link->logins[0]));
-    struct api_login *logins = calloc(most + 1, sizeof(*logins));
+    AUTO_FREE struct api_login *logins = calloc(most + 1, sizeof(*logins));
     *out = NULL;
     if (link == NULL || logins == NULL) {
         free(link);
-        free(logins);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     for (size_t i = 0; i < options->config->regions.count; i++) {
         if (config_region_has_urls(&regions[i]) && !text_equal(regions[i].name, options->without)) {
@@ -156,7 +155,6 @@ enum fs_status operator_open(struct operator_link **out, const struct operator_o
     link->cancel_fd = system_event_open();
     fetch_all(link);
     enum fs_status status = connect_all(link, options, logins, err);
-    free(logins);
     for (size_t i = 0; i < link->count; i++) {
         login_forget(&link->logins[i].login);
     }
