@@ -82,10 +82,8 @@ enum fs_status discovery_kube_check_options(const struct discovery_kube_options 
     if (options->kubeconfig != NULL && options->contexts.count == 0) {
         return err_set(err, ST_INVALID, "--kubeconfig needs --kube-context");
     }
-    enum fs_status status = check_list(options, &options->contexts, "--kube-context", err);
-    return status == ST_OK
-               ? check_list(options, &options->operate_contexts, "--kube-operate-context", err)
-               : status;
+    TRY(check_list(options, &options->contexts, "--kube-context", err));
+    return check_list(options, &options->operate_contexts, "--kube-operate-context", err);
 }
 
 static enum fs_status check_regions(const struct option_list *contexts, const struct config *config,
@@ -178,8 +176,7 @@ static bool scan_workloads(struct scan *scan, struct kube_client *client, const 
                            struct kube_response *response)
 {
     char next[2048] = "";
-    struct strbuf path;
-    strbuf_init(&path, alloc_heap());
+    TEXT_BUF(path);
     for (int page = 0; page == 0 || (page < MAX_PAGES && next[0] != '\0'); page++) {
         strbuf_reset(&path);
         strbuf_printf(&path, "/apis/apps/v1/%s?limit=500&continue=", resource);
@@ -201,7 +198,6 @@ static bool scan_workloads(struct scan *scan, struct kube_client *client, const 
             }
         }
     }
-    strbuf_destroy(&path);
     return response->outcome == KUBE_OK;
 }
 
@@ -212,7 +208,7 @@ static bool verify(struct scan *scan, struct kube_client *client, const char *re
                    const char *key)
 {
     const struct kube_request request = {.path = "/api", .timeout_ns = TIMEOUT_NS};
-    struct kube_response response = {0};
+    AUTO(kube_response_end) struct kube_response response = {0};
     bool is_verified = kube_call(client, &request, &response) == KUBE_OK;
     strbuf_printf(scan->report, "  %s: %s %s at %s: %s%s\n", region, key, kube_context(client),
                   kube_server(client),
@@ -220,7 +216,6 @@ static bool verify(struct scan *scan, struct kube_client *client, const char *re
     if (kube_warning(client) != NULL) {
         strbuf_printf(scan->report, "  %s: warning: %s\n", region, kube_warning(client));
     }
-    kube_response_end(&response);
     return is_verified;
 }
 
@@ -260,7 +255,7 @@ static enum fs_status scan_region(struct scan *scan, const struct config_region 
                       response.message);
     }
     kube_response_end(&response);
-    struct kube_client *client = NULL;
+    AUTO(kube_close_at) struct kube_client *client = NULL;
     status = operate != NULL ? open_context(scan, region, operate, &client, err) : ST_OK;
     if (client != NULL) {
         (void)verify(scan, client, region, "operate_context");
@@ -272,7 +267,6 @@ static enum fs_status scan_region(struct scan *scan, const struct config_region 
         strbuf_printf(scan->report,
                       "  %s: no --kube-operate-context: the cluster is only watched\n", region);
     }
-    kube_close(client);
     return status;
 }
 
@@ -343,7 +337,9 @@ enum fs_status discovery_kube_run(const struct discovery_kube_options *options,
     strbuf_init(&scan.kubeconfig, alloc_heap());
     strbuf_put(report, "Kubernetes:\n");
     enum fs_status status = check_regions(&options->contexts, config, err);
-    status = status == ST_OK ? find_kubeconfig(&scan, err) : status;
+    if (status == ST_OK) {
+        status = find_kubeconfig(&scan, err);
+    }
     for (size_t i = 0; i < config->regions.count && status == ST_OK; i++) {
         status = scan_region(&scan, config->regions.rows, i, err);
     }

@@ -110,7 +110,7 @@ static enum fs_status take_urls(const char *list, const char *what, struct disco
                        "line. Use --user with --password-env, or --context",
                        what);
     }
-    char *copy = strdup(list);
+    AUTO_FREE char *copy = strdup(list);
     char *rest = NULL;
     const char *problem = copy == NULL ? "out of memory" : NULL;
     for (char *url = copy != NULL ? strtok_r(copy, ", ", &rest) : NULL;
@@ -122,7 +122,6 @@ static enum fs_status take_urls(const char *list, const char *what, struct disco
     }
     if (copy != NULL) {
         explicit_bzero(copy, strlen(list));
-        free(copy);
     }
     problem = problem == NULL && urls->count == 0 ? "it is empty" : problem;
     return problem == NULL
@@ -176,7 +175,8 @@ static enum fs_status take_credentials(struct discovery_login *login, const stru
         enum fs_status status = take_file(login, &source->creds, creds, err);
         if (has_user ||
             (is_env && variable("NATS_USER") != NULL && variable("NATS_PASSWORD") != NULL)) {
-            return status == ST_OK ? take_user(source, options, uses_env, err) : status;
+            TRY(status);
+            return take_user(source, options, uses_env, err);
         }
         if (is_env && variable("NATS_TOKEN") != NULL) {
             source->token = (struct config_secret){SECRET_ENV, "NATS_TOKEN", given, NULL};
@@ -285,12 +285,12 @@ enum fs_status discovery_read_options(struct discovery *found, const struct opti
     if (contexts.count > DISCOVERY_CONTEXTS) {
         return err_set(err, ST_INVALID, "--context is given too often");
     }
-    enum fs_status status = take_tls(found, options, has_no_context, err);
-    status = status == ST_OK ? take_credentials(login, options, has_no_context, err) : status;
-    if (status == ST_OK && options->url != NULL) {
-        status = take_urls(options->url, "--url", &urls, NULL, err);
-    } else if (status == ST_OK && uses_env && has_no_context && variable("NATS_URL") != NULL) {
-        status = take_urls(variable("NATS_URL"), "$NATS_URL", &urls, &in_url, err);
+    TRY(take_tls(found, options, has_no_context, err));
+    TRY(take_credentials(login, options, has_no_context, err));
+    if (options->url != NULL) {
+        TRY(take_urls(options->url, "--url", &urls, NULL, err));
+    } else if (uses_env && has_no_context && variable("NATS_URL") != NULL) {
+        TRY(take_urls(variable("NATS_URL"), "$NATS_URL", &urls, &in_url, err));
     }
     if (login->source.place.line == 0) {
         login->source = in_url;
@@ -308,5 +308,5 @@ enum fs_status discovery_read_options(struct discovery *found, const struct opti
                   has_login ? "the given login" : "the anonymous login");
         found->login_count = 1;
     }
-    return status == ST_OK ? take_contexts(found, contexts, &urls, err) : status;
+    return take_contexts(found, contexts, &urls, err);
 }

@@ -114,7 +114,7 @@ static enum fs_status open_link(struct discovery_link **out, const struct login 
     enum fs_status status =
         link != NULL && link->queue != NULL
             ? nats_client_connect(link->client, &link->link, &endpoint, NULL, err)
-            : err_set(err, ST_NO_MEMORY, "out of memory");
+            : err_no_memory(err);
     if (status != ST_OK) {
         close_links(&link, 1);
     }
@@ -231,11 +231,12 @@ static enum fs_status connect_all(struct discovery_ctx *ctx, struct err *err)
 {
     const struct discovery *found = ctx->found;
     struct wait wait = wait_begin(WAIT_DISCOVERY_LOGIN);
-    enum fs_status status = connect_logins(ctx, NULL, err);
-    const struct discovery_urls *working = status == ST_OK ? await_any(ctx, wait) : NULL;
-    if (status == ST_OK && working != NULL) {
-        status = connect_logins(ctx, working, err);
+    TRY(connect_logins(ctx, NULL, err));
+    const struct discovery_urls *working = await_any(ctx, wait);
+    if (working != NULL) {
+        TRY(connect_logins(ctx, working, err));
     }
+    enum fs_status status = ST_OK;
     for (size_t i = 0; i < found->login_count && status == ST_OK; i++) {
         const struct discovery_login *login = &found->logins[i];
         const struct nats_link_status *state = &ctx->states[i];
@@ -343,11 +344,9 @@ static void look_up_account(struct discovery_ctx *ctx, size_t index)
     const struct nats_link_status *state = &ctx->states[index];
     struct discovery_link *system = ctx->links[ctx->system];
     FS_ASSERT(system != NULL); /* it has answered */
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     account_connz_request(state->client_id, &body);
     send_request(system, REQUEST_CONNZ, SYS_PING_CONNZ, body.text);
-    strbuf_destroy(&body);
     struct wait wait = wait_begin(WAIT_DISCOVERY_REPLY);
     while (account->key[0] == '\0' && wait_pause(&wait)) {
         enum discovery_request request;
@@ -380,13 +379,12 @@ static void query_limits(struct discovery_ctx *ctx)
     for (struct wait wait = wait_begin(WAIT_DISCOVERY_REPLY); pending > 0 && wait_pause(&wait);) {
         for (size_t i = 0; i < found->login_count; i++) {
             enum discovery_request request;
-            struct nats_event *reply =
+            AUTO_FREE struct nats_event *reply =
                 ctx->links[i] != NULL ? take_reply(ctx->links[i], &request) : NULL;
             if (reply != NULL && request == REQUEST_LIMITS) {
                 discovery_take_limits(&found->logins[i], json_span(reply->bytes, reply->length));
                 pending -= pending > 0 ? 1 : 0;
             }
-            free(reply);
         }
     }
 }
@@ -454,7 +452,7 @@ static enum fs_status check_deployment(const struct discovery_ctx *ctx, struct e
     const struct discovery *found = ctx->found;
     const char *system = found->logins[ctx->system].label;
     if (found->has_failed) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
 
     const struct discovery_server *pending = find_pending_server(found);
@@ -503,9 +501,8 @@ static enum fs_status check_logins(const struct discovery_ctx *ctx, struct err *
 
 /* ---- 2. and 3. without the system account ---- */
 
-static void take_scanned(void *context, const char *cluster, const char *text, size_t length)
+static void take_scanned(void *context, const char *, const char *text, size_t length)
 {
-    (void)cluster;
     config_ask_take_jsz(context, text, length);
 }
 
@@ -513,7 +510,7 @@ static void take_scanned(void *context, const char *cluster, const char *text, s
 static void identify_server(struct discovery *found, struct discovery_link *link)
 {
     enum discovery_request request;
-    struct nats_event *reply = NULL;
+    AUTO_FREE struct nats_event *reply = NULL;
     struct wait wait = wait_begin(WAIT_DISCOVERY_REPLY);
     send_request(link, REQUEST_USER_INFO, SYS_USER_INFO, NULL);
     while (reply == NULL && wait_pause(&wait)) {
@@ -522,7 +519,6 @@ static void identify_server(struct discovery *found, struct discovery_link *link
     if (reply != NULL) {
         config_ask_take_jsz(found, reply->bytes, reply->length);
     }
-    free(reply);
 }
 
 static enum fs_status scan_accounts(struct discovery_ctx *ctx, struct err *err)
@@ -559,7 +555,7 @@ static void verify_urls(struct discovery_ctx *ctx, const struct discovery_urls *
                         size_t count)
 {
     struct discovery *found = ctx->found;
-    struct trial *trials = calloc(count + 1, sizeof(*trials));
+    AUTO_FREE struct trial *trials = calloc(count + 1, sizeof(*trials));
     if (trials == NULL) {
         found->has_failed = true;
         return;
@@ -589,7 +585,6 @@ static void verify_urls(struct discovery_ctx *ctx, const struct discovery_urls *
         }
         close_links(trials[i].links, lists[i]->count);
     }
-    free(trials);
 }
 
 static bool is_listed(const struct discovery_urls *const *lists, size_t count,
@@ -634,7 +629,7 @@ static enum fs_status find_urls(struct discovery_ctx *ctx, struct err *err)
     verify_urls(ctx, lists, count);
     for (size_t i = 0; i < found->region_count; i++) {
         if (found->regions[i].urls.count > 0) {
-            return found->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+            return found->has_failed ? err_no_memory(err) : ST_OK;
         }
     }
     return err_set(err, ST_TIMEOUT, "%s: the servers accept no second connection; try again",
@@ -673,18 +668,15 @@ static enum fs_status find_domain_urls(struct discovery_ctx *ctx, struct err *er
                            "%s: the servers accept no second connection; try again", system->label);
         }
     }
-    return found->has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return found->has_failed ? err_no_memory(err) : ST_OK;
 }
 
 static enum fs_status discover_domains(struct discovery_ctx *ctx, struct err *err)
 {
     struct discovery *found = ctx->found;
-    enum fs_status status = discovery_place_logins(found, err);
-    if (status == ST_OK && ctx->unconnected.status != ST_OK && found->region_count == 1) {
-        status = err_set(err, ST_TIMEOUT, "%s", ctx->unconnected.text);
-    }
-    if (status != ST_OK) {
-        return status;
+    TRY(discovery_place_logins(found, err));
+    if (ctx->unconnected.status != ST_OK && found->region_count == 1) {
+        return err_set(err, ST_TIMEOUT, "%s", ctx->unconnected.text);
     }
     for (size_t i = 0; i < found->login_count; i++) {
         const struct discovery_login *login = &found->logins[i];
@@ -697,20 +689,18 @@ static enum fs_status discover_domains(struct discovery_ctx *ctx, struct err *er
         }
     }
     discovery_assign_roles(found);
-    status = discovery_choose_primary(found, err);
+    enum fs_status status = discovery_choose_primary(found, err);
     discovery_assign_logins(found);
-    return status == ST_OK ? find_domain_urls(ctx, err) : status;
+    TRY(status);
+    return find_domain_urls(ctx, err);
 }
 
 /* The URLs come before the roles here: one of them may be all that is known of a region. */
 static enum fs_status discover_accounts(struct discovery_ctx *ctx, struct err *err)
 {
     struct discovery *found = ctx->found;
-    enum fs_status status = scan_accounts(ctx, err);
-    status = status == ST_OK ? find_urls(ctx, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(scan_accounts(ctx, err));
+    TRY(find_urls(ctx, err));
     for (size_t i = 0; i < found->region_count; i++) {
         found->regions[i].servers = 1; /* their sizes are unknown, and must not decide a role */
         found->regions[i].has_storage = true;
@@ -724,24 +714,19 @@ static enum fs_status discover_accounts(struct discovery_ctx *ctx, struct err *e
 static enum fs_status discover(struct discovery_ctx *ctx, struct err *err)
 {
     struct discovery *found = ctx->found;
-    enum fs_status status = fetch_logins(ctx, err);
-    status = status == ST_OK ? nats_lib_open(err) : status;
-    status = status == ST_OK ? connect_all(ctx, err) : status;
-    if (status == ST_OK && found->has_no_system_account) {
+    TRY(fetch_logins(ctx, err));
+    TRY(nats_lib_open(err));
+    TRY(connect_all(ctx, err));
+    if (found->has_no_system_account) {
         return discover_accounts(ctx, err);
     }
-    status = status == ST_OK ? identify_logins(ctx, err) : status;
-    if (status == ST_OK) {
-        query_servers(ctx);
-        status = check_deployment(ctx, err);
+    TRY(identify_logins(ctx, err));
+    query_servers(ctx);
+    TRY(check_deployment(ctx, err));
+    if (found->is_by_domain) {
+        return discover_domains(ctx, err);
     }
-    if (status != ST_OK || found->is_by_domain) {
-        return status == ST_OK ? discover_domains(ctx, err) : status;
-    }
-    status = check_logins(ctx, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(check_logins(ctx, err));
     for (size_t i = 0; i < found->login_count; i++) {
         if (found->logins[i].account.key[0] == '\0') {
             look_up_account(ctx, i);
@@ -751,15 +736,15 @@ static enum fs_status discover(struct discovery_ctx *ctx, struct err *err)
     discovery_assign_roles(found);
     discovery_assign_logins(found);
     ctx->system = found->order[0];
-    status = discovery_choose_primary(found, err);
-    return status == ST_OK ? find_urls(ctx, err) : status;
+    TRY(discovery_choose_primary(found, err));
+    return find_urls(ctx, err);
 }
 
 enum fs_status discovery_run(struct discovery *found, struct err *err)
 {
-    struct discovery_ctx *ctx = calloc(1, sizeof(*ctx));
+    AUTO_FREE struct discovery_ctx *ctx = calloc(1, sizeof(*ctx));
     if (ctx == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     ctx->found = found;
     enum fs_status status = discover(ctx, err);
@@ -767,6 +752,5 @@ enum fs_status discovery_run(struct discovery *found, struct err *err)
     for (size_t i = 0; i < found->login_count; i++) {
         login_forget(&ctx->logins[i]);
     }
-    free(ctx);
     return status;
 }

@@ -17,8 +17,7 @@
 /* A JSON string is a double-quoted YAML scalar, but for the characters that only YAML restricts. */
 void discovery_put_quoted(struct strbuf *out, const char *text)
 {
-    struct strbuf json;
-    strbuf_init(&json, out->alloc);
+    TEXT_BUF_IN(json, out->alloc);
     strbuf_put_json(&json, text);
     for (size_t at = 0; at < json.length;) {
         uint32_t code = 0;
@@ -33,7 +32,6 @@ void discovery_put_quoted(struct strbuf *out, const char *text)
         at += bytes > 0 ? bytes : 1;
     }
     out->has_failed = out->has_failed || json.has_failed;
-    strbuf_destroy(&json);
 }
 
 /* One member of a flow mapping that the caller has opened; nothing when the value is NULL. */
@@ -315,16 +313,14 @@ void discovery_put_yaml(const struct discovery *found, struct strbuf *out)
 
 enum fs_status discovery_parse(const struct strbuf *yaml, struct config *out)
 {
-    struct config_problems *problems = calloc(1, sizeof(*problems));
+    AUTO_FREE struct config_problems *problems = calloc(1, sizeof(*problems));
     memset(out, 0, sizeof(*out));
     if (problems == NULL || yaml->has_failed) {
         fputs("farshore: out of memory\n", stderr);
-        free(problems);
         return ST_NO_MEMORY;
     }
     enum fs_status status = config_parse(yaml->text, yaml->length, out, problems);
     problems->file = "the discovered configuration";
     config_print_problems(problems, false, stderr);
-    free(problems);
     return status;
 }
