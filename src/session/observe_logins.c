@@ -78,7 +78,7 @@ enum fs_status observe_logins_open(struct observe_logins **out, const struct fee
     }
     *out = calloc(1, sizeof(**out) + count * sizeof((*out)->stored[0]));
     if (*out == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     (*out)->env = env;
     (*out)->source = source;

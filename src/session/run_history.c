@@ -130,7 +130,7 @@ bool plan_past_is_of_cluster(const struct journal_state *logged, const char *clu
 
 void plan_past_read(const char *folder, const char *cluster, struct plan_past *out)
 {
-    struct dirent **names = NULL;
+    AUTO_FREE struct dirent **names = NULL;
     int count = scandir(folder, &names, is_journal, newest_first);
     memset(out, 0, sizeof(*out));
     for (int i = 0; i < count; i++) {
@@ -153,7 +153,6 @@ void plan_past_read(const char *folder, const char *cluster, struct plan_past *o
         }
         free(names[i]);
     }
-    free(names);
 }
 
 void plan_past_end(struct plan_past *past)

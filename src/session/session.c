@@ -218,11 +218,11 @@ static void put_first_events(struct session *session)
                                       .operator_name = session->operator_name,
                                       .host = session->host}};
     bus_put(&session->bus, &start);
-    struct strbuf accepted, problems;
+    AUTO(strbuf_destroy) struct strbuf accepted = {0};
+    AUTO(strbuf_destroy) struct strbuf problems = {0};
     join_list(&config->objectives.accept_loss, " ", &accepted);
     join_list(&config->verdict.accept, ",", &problems);
-    struct strbuf empties;
-    strbuf_init(&empties, alloc_heap());
+    TEXT_BUF(empties);
     put_accepted_empties(config, &empties);
     const char *accept_empty = empties.length > 0 ? empties.text : NULL;
     struct event settings = {
@@ -240,9 +240,6 @@ static void put_first_events(struct session *session)
                        .accept_problems = problems.length > 0 ? problems.text : NULL,
                        .keeps_names = config->failover.keeps_names}};
     bus_put(&session->bus, &settings);
-    strbuf_destroy(&accepted);
-    strbuf_destroy(&problems);
-    strbuf_destroy(&empties);
     bus_put(&session->bus, &(struct event){.type = EVT_COST,
                                            .u.cost = {config_price_micros(config->cost.per_gb),
                                                       config->cost.currency}});
@@ -322,10 +319,9 @@ bool session_record_path(struct session *session, char *out, size_t out_bytes)
     return session_recorder_path(session->recorder, out, out_bytes);
 }
 
-static void on_tick(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_tick(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct session *session = timer->data;
-    (void)events;
     int64_t now_ns = session->bus.clock.mono_ns(session->bus.clock.context);
     int64_t late_ns = now_ns > session->tick_due_ns ? now_ns - session->tick_due_ns : 0;
     int64_t slept_ns = sleep_watch_look(&session->sleep, clock_suspended_ns());
@@ -361,7 +357,9 @@ enum fs_status session_start(struct session *session, struct err *err)
                                          .sink = verdict_events_sink(&session->verdicts)};
     start_ticks(session);
     enum fs_status status = loop_queue_open(&session->loop_queue, &options, err);
-    status = status == ST_OK ? nats_lib_open(err) : status;
+    if (status == ST_OK) {
+        status = nats_lib_open(err);
+    }
     session->has_library = status == ST_OK;
     session->env = (struct feed_env){.session = session,
                                      .options = &session->options,
@@ -374,10 +372,11 @@ enum fs_status session_start(struct session *session, struct err *err)
                                      .host = session->host,
                                      .operator_name = session->operator_name,
                                      .interval_ns = interval_of(session)};
-    for (size_t i = 0; i < session->feed_count && status == ST_OK; i++) {
-        status = session->feeds[i]->open(&session->env, &session->states[i], err);
+    TRY(status);
+    for (size_t i = 0; i < session->feed_count; i++) {
+        TRY(session->feeds[i]->open(&session->env, &session->states[i], err));
     }
-    return status;
+    return ST_OK;
 }
 
 /* The screen is closed by now, so recording errors go to standard error. */

@@ -72,8 +72,8 @@ static enum fs_status open_account(const struct feed_env *env, void **out, struc
                                           .which = LOGINS_ACCOUNTS,
                                           .done = login_done,
                                           .context = account};
-    enum fs_status status = account_feed_open(&account->feed, &options, err);
-    return status == ST_OK ? logins_start(&account->logins, &logins, err) : status;
+    TRY(account_feed_open(&account->feed, &options, err));
+    return logins_start(&account->logins, &logins, err);
 }
 
 static void stop_account(void *context)
@@ -92,9 +92,8 @@ static enum fs_status disconnect_account(void *context, int wait_ms)
 
 static void close_account(void *context)
 {
-    struct session_account *account = context;
+    AUTO_FREE struct session_account *account = context;
     logins_close(account->logins);
-    free(account);
 }
 
 const struct session_feed feed_account = {

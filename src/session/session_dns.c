@@ -77,8 +77,7 @@ static void write_value(char out[VALUE_BYTES], const char *value, bool is_name)
 {
     unsigned char bytes[sizeof(struct in6_addr)];
     int family = strchr(value, ':') != NULL ? AF_INET6 : AF_INET;
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     bool is_alias = alias_put(&text, value, strlen(value));
     bool is_text = is_alias || is_name;
     if (is_name && !is_alias) {
@@ -89,7 +88,6 @@ static void write_value(char out[VALUE_BYTES], const char *value, bool is_name)
     if (!is_address) {
         text_copy(out, VALUE_BYTES, is_text ? text.text : value);
     }
-    strbuf_destroy(&text);
 }
 
 static int compare(const void *a, const void *b)
@@ -100,7 +98,7 @@ static int compare(const void *a, const void *b)
 static const char *put_set(struct draft *draft, const struct config_list *list, bool is_name)
 {
     const char *const *values = list->rows;
-    char (*sorted)[VALUE_BYTES] = calloc(list->count + 1, sizeof(*sorted));
+    AUTO_FREE char (*sorted)[VALUE_BYTES] = calloc(list->count + 1, sizeof(*sorted));
     struct strbuf *out = new_text(draft);
     for (size_t i = 0; sorted != NULL && i < list->count; i++) {
         write_value(sorted[i], values[i], is_name);
@@ -115,7 +113,6 @@ static const char *put_set(struct draft *draft, const struct config_list *list, 
         }
     }
     out->has_failed = out->has_failed || sorted == NULL;
-    free(sorted);
     return out->text;
 }
 

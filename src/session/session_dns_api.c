@@ -32,12 +32,10 @@ struct session_dns_api {
 
 static void publish_record(const struct plan_record *record, struct event_sink out)
 {
-    struct strbuf name;
-    struct strbuf values;
     struct dns_pair_texts texts;
     bool is_reported = record->why == NULL;
-    strbuf_init(&name, alloc_heap());
-    strbuf_init(&values, alloc_heap());
+    TEXT_BUF(name);
+    TEXT_BUF(values);
     session_dns_put_name(&name, record->name);
     for (size_t i = 0; is_reported && i < record->value_count; i++) {
         strbuf_put(&values, i > 0 ? " " : "");
@@ -63,8 +61,6 @@ static void publish_record(const struct plan_record *record, struct event_sink o
     if (!name.has_failed && !values.has_failed) {
         out.put(out.context, &event);
     }
-    strbuf_destroy(&name);
-    strbuf_destroy(&values);
 }
 
 static void publish_all(struct session_dns_api *api, struct event_sink out)
@@ -123,7 +119,9 @@ static enum fs_status open_dns_api(const struct feed_env *env, void **out, struc
     struct dns_api_options options = {
         .loop = env->loop, .loop_queue = env->loop_queue, .read = read_all, .context = api};
     enum fs_status status = dns_records_open(&api->records, env->config, &api->is_stopping, err);
-    status = status == ST_OK ? dns_api_open(&api->api, &options, err) : status;
+    if (status == ST_OK) {
+        status = dns_api_open(&api->api, &options, err);
+    }
     if (status != ST_OK) {
         dns_records_close(api->records);
         free(api);
@@ -133,10 +131,9 @@ static enum fs_status open_dns_api(const struct feed_env *env, void **out, struc
     return ST_OK;
 }
 
-static bool hurry_dns_api(void *context, const struct agreement *agreement, enum agreement_use use)
+static bool hurry_dns_api(void *context, const struct agreement *, enum agreement_use use)
 {
     const struct session_dns_api *api = context;
-    (void)agreement;
     return use != AGREE_FOR_STATUS || dns_api_has_polled(api->api);
 }
 
@@ -173,10 +170,9 @@ static enum fs_status join_dns_api(void *context, int wait_ms)
 
 static void close_dns_api(void *context)
 {
-    struct session_dns_api *api = context;
+    AUTO_FREE struct session_dns_api *api = context;
     dns_readings_end(&api->reported);
     dns_records_close(api->records);
-    free(api);
 }
 
 const struct session_feed feed_dns_api = {

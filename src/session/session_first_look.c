@@ -66,10 +66,9 @@ static bool awaits_feeds(const struct first_look *look)
            clock_mono_ns() - look->begun_ns < EXTENDED_NS;
 }
 
-static void on_end(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_end(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct first_look *look = timer->data;
-    (void)events;
     bool is_confirming =
         !look->options.is_fixed &&
         agreement_is_confirming(session_model(look->options.session), look->options.use);
@@ -114,11 +113,9 @@ static enum agreement_gap find_gap(struct first_look *look)
     return gap;
 }
 
-static void on_check(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_check(struct ev_loop *, ev_timer *timer, int)
 {
     struct first_look *look = timer->data;
-    (void)loop;
-    (void)events;
     look->gap = find_gap(look);
     if (look->gap == AGREE_GAP_NONE && !awaits_recording(look)) {
         log_write(LOG_LEVEL_INFO, "session", "going ahead after %lld ms: %s",

@@ -101,12 +101,10 @@ static bool collect_events(struct handover *past, const struct player *player)
 
 static bool read_one(struct handover *past, const char *path)
 {
-    struct player *player = NULL;
-    bool is_reported = player_open(path, &player, NULL) == ST_OK &&
-                       player_seek(player, player_last(player).mono_ns, NULL) == ST_OK &&
-                       collect_events(past, player);
-    player_close(player);
-    return is_reported;
+    AUTO(player_close_at) struct player *player = NULL;
+    return player_open(path, &player, NULL) == ST_OK &&
+           player_seek(player, player_last(player).mono_ns, NULL) == ST_OK &&
+           collect_events(past, player);
 }
 
 /* Runs on a worker, because the folder may be slow. It may outlive the configuration. */
@@ -123,13 +121,14 @@ static void find_recording(void *context)
         }
         text_copy(before, sizeof(before), path_name(path));
     }
-    err_set(&past->err, ST_NOT_FOUND, "the newest %d recordings are of other deployments", TRIES);
+    (void)err_set(&past->err, ST_NOT_FOUND, "the newest %d recordings are of other deployments",
+                  TRIES);
 }
 
 static void publish_events(void *context)
 {
     struct handover *past = context;
-    struct event_texts *texts = malloc(sizeof(*texts));
+    AUTO_FREE struct event_texts *texts = malloc(sizeof(*texts));
     struct event event;
     int64_t passed_ns = clock_wall_ns() - past->at_ns;
     const char *line = past->lines.text;
@@ -145,7 +144,6 @@ static void publish_events(void *context)
         }
         line += length + (line[length] == '\n' ? 1 : 0);
     }
-    free(texts);
     strbuf_destroy(&past->lines);
 }
 
@@ -217,10 +215,9 @@ static enum fs_status join_handover(void *context, int wait_ms)
 
 static void close_handover(void *context)
 {
-    struct handover *past = context;
+    AUTO_FREE struct handover *past = context;
     strbuf_destroy(&past->lines);
     strbuf_destroy(&past->alive);
-    free(past);
 }
 
 const struct session_feed feed_handover = {

@@ -21,6 +21,7 @@
 #include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/thread.h"
 #include "farshore/config/config.h"
 #include "farshore/core/formats/account.h"
 #include "farshore/core/formats/js_api.h"
@@ -196,13 +197,12 @@ static void take_ack(struct listener *listener, const struct account_link *link,
     char stream[STREAM_NAME_BYTES], consumer[STREAM_NAME_BYTES];
     (void)snprintf(stream, sizeof(stream), "%.*s", (int)ack->stream_bytes, ack->stream);
     (void)snprintf(consumer, sizeof(consumer), "%.*s", (int)ack->consumer_bytes, ack->consumer);
-    pthread_mutex_lock(&listener->mutex);
+    LOCK_SCOPE(&listener->mutex);
     struct queue *queue =
         queue_is_own_consumer(consumer) ? NULL : find_queue(listener, link, stream);
     if (queue != NULL) {
         job_audit_note_ack(&queue->keeper.audit, ack->seq, message->data, message->length);
     }
-    pthread_mutex_unlock(&listener->mutex);
 }
 
 /* The model shows a new hold only seconds after its advisory. */
@@ -217,12 +217,11 @@ static void take_new_hold(struct listener *listener, struct account_link *link, 
 }
 
 static void on_message(void *context, struct nats_link *link, size_t subscription,
-                       const struct nats_message *message, struct loop_queue_writer *writer)
+                       const struct nats_message *message, struct loop_queue_writer *)
 {
     struct listener *listener = context;
     char stream[STREAM_NAME_BYTES];
     struct ack_subject ack;
-    (void)writer;
     if (ack_subject_read(message->subject, &ack)) {
         take_ack(listener, link->context, &ack, message);
         return;
@@ -233,7 +232,7 @@ static void on_message(void *context, struct nats_link *link, size_t subscriptio
         return;
     }
     const char *consumer = strrchr(message->subject, '.') + 1;
-    pthread_mutex_lock(&listener->mutex);
+    LOCK_SCOPE(&listener->mutex);
     if (subscription == CREATED && strcmp(consumer, QUEUE_HOLD) == 0) {
         take_new_hold(listener, link->context, stream);
     }
@@ -250,7 +249,6 @@ static void on_message(void *context, struct nats_link *link, size_t subscriptio
         serve(queue);
         ev_async_send(listener->loop, &listener->wake);
     }
-    pthread_mutex_unlock(&listener->mutex);
 }
 
 static void take_reply(struct queue *queue, struct request_tag tag, struct json_span body)
@@ -286,7 +284,7 @@ static void on_reply(void *context, const struct nats_reply *reply)
     struct request_tag tag;
     struct account_id account;
     memcpy(&tag, reply->request->tag, sizeof(tag));
-    pthread_mutex_lock(&listener->mutex);
+    LOCK_SCOPE(&listener->mutex);
     if (tag.queue == 0 && account_read_user_info(message->data, message->length, &account)) {
         text_copy(link->account, sizeof(link->account), account.key);
     }
@@ -296,16 +294,13 @@ static void on_reply(void *context, const struct nats_reply *reply)
             ev_async_send(listener->loop, &listener->wake);
         }
     }
-    pthread_mutex_unlock(&listener->mutex);
 }
 
-static void on_error(void *context, struct nats_link *link, const struct nats_error *error)
+static void on_error(void *context, struct nats_link *, const struct nats_error *error)
 {
     struct listener *listener = context;
-    (void)link;
-    pthread_mutex_lock(&listener->mutex);
+    LOCK_SCOPE(&listener->mutex);
     listener->is_denied = listener->is_denied || error->kind == NATS_FAULT_PERMISSION;
-    pthread_mutex_unlock(&listener->mutex);
 }
 
 /* ---- on the loop ---- */
@@ -327,17 +322,13 @@ static void serve_all(struct listener *listener)
     }
 }
 
-static void on_wake(struct ev_loop *loop, ev_async *wake, int events)
+static void on_wake(struct ev_loop *, ev_async *wake, int)
 {
-    (void)loop;
-    (void)events;
     serve_all(wake->data);
 }
 
-static void on_pace(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_pace(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     serve_all(timer->data);
 }
 
@@ -408,10 +399,10 @@ static void follow_model(struct session_holds *holds)
 static enum fs_status begin_listening(struct session_holds *holds,
                                       const struct config_region *region, struct err *err)
 {
-    struct listener *listener =
+    AUTO_FREE struct listener *listener =
         calloc(1, sizeof(*listener) + region->nats.observe.count * sizeof(listener->links[0]));
     if (listener == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     const struct nats_client_options client = {
         .name = "farshore work queues",
@@ -423,12 +414,8 @@ static enum fs_status begin_listening(struct session_holds *holds,
         .handler = {.on_message = on_message, .on_reply = on_reply, .on_error = on_error},
         .context = listener,
         .history = HISTORY};
-    enum fs_status status = observe_logins_fetch(holds->logins, err);
-    status = status == ST_OK ? nats_client_open(&listener->client, &client, err) : status;
-    if (status != ST_OK) {
-        free(listener);
-        return status;
-    }
+    TRY(observe_logins_fetch(holds->logins, err));
+    TRY(nats_client_open(&listener->client, &client, err));
     pthread_mutex_init(&listener->mutex, NULL);
     listener->region = region;
     listener->loop = holds->env->loop;
@@ -436,7 +423,7 @@ static enum fs_status begin_listening(struct session_holds *holds,
     ev_timer_init(&listener->pace, on_pace, 0., (double)HOLD_PACE_NS / (double)NS_PER_S);
     listener->wake.data = listener->pace.data = listener;
     ev_async_start(listener->loop, &listener->wake);
-    holds->listener = listener;
+    holds->listener = TAKE(listener);
     return ST_OK;
 }
 
@@ -510,7 +497,7 @@ static enum fs_status open_holds(const struct feed_env *env, void **out, struct 
     }
     struct session_holds *holds = calloc(1, sizeof(*holds));
     if (holds == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     holds->env = env;
     *out = holds;
@@ -526,9 +513,8 @@ static void stop_holds(void *context)
 
 static void close_holds(void *context)
 {
-    struct session_holds *holds = context;
+    AUTO_FREE struct session_holds *holds = context;
     observe_logins_close(holds->logins);
-    free(holds);
 }
 
 const struct session_feed feed_holds = {

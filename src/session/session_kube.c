@@ -66,12 +66,9 @@ static const char *join_destinations(struct strbuf *out, const struct config_lis
 static void post_settings(const struct feed_env *env)
 {
     const struct config_kubernetes *config = &env->config->kubernetes;
-    struct strbuf namespaces;
-    struct strbuf applications;
-    struct strbuf destinations;
-    strbuf_init(&destinations, alloc_heap());
-    strbuf_init(&namespaces, alloc_heap());
-    strbuf_init(&applications, alloc_heap());
+    TEXT_BUF(destinations);
+    TEXT_BUF(namespaces);
+    TEXT_BUF(applications);
     struct event event = {
         .type = EVT_KUBE_CONFIG,
         .u.kube_config = {.interval_ns = config->interval_ns,
@@ -91,9 +88,6 @@ static void post_settings(const struct feed_env *env)
         join_destinations(&destinations, &config->argocd.destinations);
     event.u.kube_config.nack = config->nack;
     post(env, &event);
-    strbuf_destroy(&destinations);
-    strbuf_destroy(&namespaces);
-    strbuf_destroy(&applications);
 }
 
 static void post_configuration(const struct feed_env *env)
@@ -251,7 +245,7 @@ static enum fs_status open_kube(const struct feed_env *env, void **out, struct e
     const struct config_kube_cluster *row = NULL;
     struct session_kube *kube = calloc(1, sizeof(*kube) + most * sizeof(kube->clusters[0]));
     if (kube == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     config_kube_nack_namespace(env->config, kube->nack_namespace);
     for (; (row = config_kube_cluster_at(env->config, kube->count)) != NULL; kube->count++) {
@@ -286,11 +280,10 @@ static enum fs_status join_kube(void *state, int wait_ms)
 
 static void close_kube(void *state)
 {
-    struct session_kube *kube = state;
+    AUTO_FREE struct session_kube *kube = state;
     for (size_t i = 0; i < kube->count; i++) {
         kube_close(kube->clusters[i].client);
     }
-    free(kube);
 }
 
 const struct session_feed feed_kube = {

@@ -157,9 +157,9 @@ static enum fs_status open_nats(const struct feed_env *env, void **out, struct e
                                     .config = config,
                                     .done = login_done,
                                     .context = nats};
-    enum fs_status status = bus_add_sink(env->bus, (struct event_sink){nats, on_event}, err);
-    status = status == ST_OK ? nats_feed_open(&nats->feed, &options, err) : status;
-    return status == ST_OK ? logins_start(&nats->logins, &logins, err) : status;
+    TRY(bus_add_sink(env->bus, (struct event_sink){nats, on_event}, err));
+    TRY(nats_feed_open(&nats->feed, &options, err));
+    return logins_start(&nats->logins, &logins, err);
 }
 
 const struct connections *session_nats_connections(void *state)
@@ -222,9 +222,8 @@ static enum fs_status disconnect_nats(void *context, int wait_ms)
 
 static void close_nats(void *context)
 {
-    struct session_nats *nats = context;
+    AUTO_FREE struct session_nats *nats = context;
     logins_close(nats->logins);
-    free(nats);
 }
 
 const struct session_feed feed_nats = {

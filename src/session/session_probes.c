@@ -63,16 +63,14 @@ enum fs_status session_probes_open(struct probe_feed **out, struct ev_loop *loop
     if (count == 0) {
         return ST_OK;
     }
-    struct probe_feed_target *targets = calloc(count, sizeof(*targets));
+    AUTO_FREE struct probe_feed_target *targets = calloc(count, sizeof(*targets));
     if (targets == NULL) {
         return err_set(err, ST_NO_MEMORY, "no memory");
     }
     fill_targets(config, targets);
     struct probe_feed_options options = {
         .loop = loop, .sink = sink, .targets = targets, .target_count = count};
-    enum fs_status status = probe_feed_open(out, &options, err);
-    free(targets);
-    return status;
+    return probe_feed_open(out, &options, err);
 }
 
 static enum fs_status open_probes(const struct feed_env *env, void **out, struct err *err)

@@ -182,8 +182,7 @@ static enum fs_status open_recorder(struct session_recorder *recorder,
     const struct model_limits limits = MODEL_LIMITS_DEFAULT;
     const struct config_recording *kept = &options->config->recording;
     char limits_text[160];
-    struct strbuf config;
-    strbuf_init(&config, alloc_heap());
+    TEXT_BUF(config);
     config_show(options->config, &config);
     (void)JSON_PRINT(limits_text, JSON_UINT("regions", limits.regions),
                      JSON_UINT("servers", limits.servers), JSON_UINT("streams", limits.streams),
@@ -207,9 +206,7 @@ static enum fs_status open_recorder(struct session_recorder *recorder,
         .limits = {.keep_ns = kept->keep_ns, .keep_bytes = kept->size_bytes},
         .is_hurried = text_equal(options->mode, "run"),
         .may_widen = text_equal(options->mode, "observe")};
-    enum fs_status status = recorder_open(&own, &recorder->recorder, err);
-    strbuf_destroy(&config);
-    return status;
+    return recorder_open(&own, &recorder->recorder, err);
 }
 
 enum fs_status session_recorder_open(const struct session_recorder_options *options,

@@ -136,11 +136,7 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
                                               runs->is_view ? LOGINS_VIEW : LOGINS_FIRST_OBSERVE,
                                           .done = login_done,
                                           .context = runs};
-    enum fs_status status =
-        run_watch_open(&runs->watch, env->loop, &(struct event_sink){runs, put_watched}, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(run_watch_open(&runs->watch, env->loop, &(struct event_sink){runs, put_watched}, err));
     const struct outage_watch_options outage = {.model = env->model,
                                                 .sink = env->sink,
                                                 .host = env->host,
@@ -152,19 +148,15 @@ static enum fs_status open_remote_runs(const struct feed_env *env, void **out, s
     return logins_start(&runs->logins, &logins, err);
 }
 
-static bool hurry_remote_runs(void *context, const struct agreement *agreement,
-                              enum agreement_use use)
+static bool hurry_remote_runs(void *context, const struct agreement *, enum agreement_use)
 {
     struct remote_runs *runs = context;
-    (void)agreement;
-    (void)use;
     return outage_watch_hurry(&runs->outage) && run_watch_knows_run(runs->watch);
 }
 
-static void tick_remote_runs(void *context, const struct feed_env *env)
+static void tick_remote_runs(void *context, const struct feed_env *)
 {
     struct remote_runs *runs = context;
-    (void)env;
     outage_watch_tick(&runs->outage);
 }
 
@@ -185,9 +177,8 @@ static enum fs_status disconnect_remote_runs(void *context, int wait_ms)
 
 static void close_remote_runs(void *context)
 {
-    struct remote_runs *runs = context;
+    AUTO_FREE struct remote_runs *runs = context;
     logins_close(runs->logins);
-    free(runs);
 }
 
 const struct session_feed feed_remote_runs = {

@@ -114,12 +114,10 @@ static void report_files(void *context)
     }
 }
 
-static void on_files_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_files_timer(struct ev_loop *, ev_timer *timer, int)
 {
     struct session_state *state = timer->data;
     const struct worker_job job = {read_files, report_files, state};
-    (void)loop;
-    (void)events;
     if (state->files_worker == NULL) {
         (void)worker_start(&state->files_worker, state->env->loop_queue, &job, NULL);
     }
@@ -156,18 +154,16 @@ static enum fs_status open_state(const struct feed_env *env, void **out, struct 
                                     .which = is_view ? LOGINS_VIEW : LOGINS_FIRST_OBSERVE,
                                     .done = login_done,
                                     .context = state};
-    enum fs_status status = state_store_open(&state->store, &store, err);
-    if (status == ST_OK) {
-        status = bus_add_sink(env->bus, (struct event_sink){state, on_event}, err);
-    }
-    if (status == ST_OK && env->options->is_observer && env->config->path != NULL) {
+    TRY(state_store_open(&state->store, &store, err));
+    TRY(bus_add_sink(env->bus, (struct event_sink){state, on_event}, err));
+    if (env->options->is_observer && env->config->path != NULL) {
         state->files.reader = READER_OBSERVER;
         ev_timer_init(&state->files_timer, on_files_timer, CONFIG_FILES_POLL_S,
                       CONFIG_FILES_POLL_S);
         state->files_timer.data = state;
         ev_timer_start(env->loop, &state->files_timer);
     }
-    return status == ST_OK ? logins_start(&state->logins, &logins, err) : status;
+    return logins_start(&state->logins, &logins, err);
 }
 
 static bool is_state_ready(const void *context)
@@ -205,9 +201,8 @@ static enum fs_status disconnect_state(void *context, int wait_ms)
 
 static void close_state(void *context)
 {
-    struct session_state *state = context;
+    AUTO_FREE struct session_state *state = context;
     logins_close(state->logins);
-    free(state);
 }
 
 const struct session_feed feed_state = {

@@ -48,7 +48,7 @@ static enum fs_status open_successors(const struct feed_env *env, void **out, st
     }
     struct session_successors *successors = calloc(1, sizeof(*successors));
     if (successors == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     successors->loop_queue = env->loop_queue;
     successors->bus = env->bus;
@@ -87,11 +87,9 @@ static void tick_successors(void *context, const struct feed_env *env)
 }
 
 /* `plan` and `run` read the journals themselves. */
-static bool hurry_successors(void *context, const struct agreement *agreement,
-                             enum agreement_use use)
+static bool hurry_successors(void *context, const struct agreement *, enum agreement_use use)
 {
     struct session_successors *successors = context;
-    (void)agreement;
     if (use != AGREE_FOR_STATUS) {
         return true;
     }
@@ -111,9 +109,8 @@ static enum fs_status join_successors(void *context, int wait_ms)
 
 static void close_successors(void *context)
 {
-    struct session_successors *successors = context;
+    AUTO_FREE struct session_successors *successors = context;
     plan_past_end(&successors->past);
-    free(successors);
 }
 
 const struct session_feed feed_successors = {

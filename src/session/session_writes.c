@@ -76,8 +76,8 @@ static void login_done(void *context, const struct login *login,
         if (list->count > 1) {
             (void)snprintf(which, sizeof(which), "[%zu]", index);
         }
-        err_set(&err, login->status, "region %s, login observe%s: %s", login->region->name, which,
-                login->err.text);
+        (void)err_set(&err, login->status, "region %s, login observe%s: %s", login->region->name,
+                      which, login->err.text);
         note(writes, SEV_WARN, err.text);
     } else if (write_probe_connect(writes->probe, &region, index, list->count, &err) != ST_OK) {
         note(writes, SEV_WARN, err.text);
@@ -159,9 +159,8 @@ static size_t select_rows(const struct session_writes *writes, enum reason reaso
 static void log_unprobed(struct session_writes *writes, enum reason reason)
 {
     struct subject_view rows[NAMED];
-    struct strbuf line;
     size_t found = select_rows(writes, reason, rows, NAMED);
-    strbuf_init(&line, alloc_heap());
+    TEXT_BUF(line);
     for (size_t i = 0; i < found && i < NAMED; i++) {
         strbuf_put(&line, i > 0 ? ", " : "not probed: ");
         if (reason == REASON_NO_LOGIN) {
@@ -180,7 +179,6 @@ static void log_unprobed(struct session_writes *writes, enum reason reason)
         }
         writes->logged[reason] = hash;
     }
-    strbuf_destroy(&line);
 }
 
 static void log_over_limit(struct session_writes *writes, size_t rest)
@@ -281,8 +279,8 @@ static enum fs_status open_writes(const struct feed_env *env, void **out, struct
                                     .which = LOGINS_EVERY_OBSERVE,
                                     .done = login_done,
                                     .context = writes};
-    enum fs_status status = write_probe_open(&writes->probe, &probe, err);
-    return status == ST_OK ? logins_start(&writes->logins, &logins, err) : status;
+    TRY(write_probe_open(&writes->probe, &probe, err));
+    return logins_start(&writes->logins, &logins, err);
 }
 
 static void stop_writes(void *context)
@@ -303,10 +301,9 @@ static enum fs_status disconnect_writes(void *context, int wait_ms)
 
 static void close_writes(void *context)
 {
-    struct session_writes *writes = context;
+    AUTO_FREE struct session_writes *writes = context;
     logins_close(writes->logins);
     logins_close(writes->views);
-    free(writes);
 }
 
 /*

@@ -28,22 +28,19 @@
 #define WALL_SET_NS (2 * NS_PER_MS) /* a larger shift means that the wall clock was set */
 #define BUSY_NS NS_PER_S /* of CPU time between two ticks, which normally are 250 ms apart */
 
-static int64_t system_mono(void *context)
+static int64_t system_mono(void *)
 {
-    (void)context;
     return clock_mono_ns();
 }
 
-static int64_t system_wall(void *context)
+static int64_t system_wall(void *)
 {
-    (void)context;
     return clock_wall_ns();
 }
 
-static int64_t system_cpu(void *context)
+static int64_t system_cpu(void *)
 {
     struct timespec used = {0};
-    (void)context;
     (void)clock_gettime(CLOCK_THREAD_CPUTIME_ID, &used);
     return (int64_t)used.tv_sec * NS_PER_S + used.tv_nsec;
 }
