@@ -9,6 +9,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "farshore/base/file.h"
 #include "farshore/base/suggest.h"
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
@@ -140,30 +141,22 @@ static enum fs_status load_text(enum asset_kind kind, const char *name, char *pa
 enum fs_status asset_load_theme(const char *name, struct theme *theme, char *path,
                                 struct problems *problems, struct err *err)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     theme_init(theme);
-    enum fs_status status = load_text(ASSET_THEME, name, path, &text, err);
-    if (status == ST_OK) {
-        status = theme_parse(theme, path, text.text, text.length, problems);
-        text_copy(theme->name, sizeof(theme->name), name);
-    }
-    strbuf_destroy(&text);
+    TRY(load_text(ASSET_THEME, name, path, &text, err));
+    enum fs_status status = theme_parse(theme, path, text.text, text.length, problems);
+    text_copy(theme->name, sizeof(theme->name), name);
     return status;
 }
 
 enum fs_status asset_load_keymap(const char *name, struct keymap *keymap, char *path,
                                  struct problems *problems, struct err *err)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     keymap_init(keymap);
-    enum fs_status status = load_text(ASSET_KEYMAP, name, path, &text, err);
-    if (status == ST_OK) {
-        status = keymap_parse(keymap, path, text.text, text.length, problems);
-        text_copy(keymap->name, sizeof(keymap->name), name);
-    }
-    strbuf_destroy(&text);
+    TRY(load_text(ASSET_KEYMAP, name, path, &text, err));
+    enum fs_status status = keymap_parse(keymap, path, text.text, text.length, problems);
+    text_copy(keymap->name, sizeof(keymap->name), name);
     return status;
 }
 
@@ -178,7 +171,7 @@ bool asset_name(enum asset_kind kind, size_t n, char *out, size_t out_bytes)
         }
     }
     for (size_t i = 0; asset_folder(kind, i, folder, sizeof(folder)); i++) {
-        DIR *dir = opendir(folder);
+        AUTO(closedir_at) DIR *dir = opendir(folder);
         const struct dirent *row = NULL;
         while (dir != NULL && (row = readdir(dir)) != NULL) {
             if (!ends_with(row->d_name, endings[kind]) ||
@@ -188,12 +181,8 @@ bool asset_name(enum asset_kind kind, size_t n, char *out, size_t out_bytes)
             size_t length = strlen(row->d_name) - strlen(endings[kind]);
             snprintf(out, out_bytes, "%.*s", (int)length, row->d_name);
             if (find_builtin(kind, out) == NULL && at++ == n) {
-                closedir(dir);
                 return true;
             }
-        }
-        if (dir != NULL) {
-            closedir(dir);
         }
     }
     return false;

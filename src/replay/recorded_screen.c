@@ -34,11 +34,7 @@ enum fs_status recorded_screen_load(struct recorded_screen *screen, const char *
                                     struct err *err)
 {
     char path[ASSET_PATH_BYTES];
-    enum fs_status status = ui_load(screen->ui, state, err);
-
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(ui_load(screen->ui, state, err));
     if (strcmp(screen->theme.name, ui_saved_theme(screen->ui)) != 0) {
         (void)asset_load_theme(ui_saved_theme(screen->ui), &screen->theme, path, NULL, NULL);
     }

@@ -56,10 +56,7 @@ static enum fs_status begin_at(struct replay *replay, const char *at, struct err
         return player_seek(replay->player, last.mono_ns, err);
     }
     if (at != NULL) {
-        enum fs_status status = moment_parse(at, &range, &moment, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(moment_parse(at, &range, &moment, err));
     }
     /* -5m: before the end, as people count in logs. */
     int64_t from_ns = moment.ns < 0 ? last.mono_ns : first.mono_ns;
@@ -75,15 +72,17 @@ static int64_t age_of(int64_t at_ns)
     return at_ns < now_ns && at_ns > 0 ? now_ns - at_ns : 0;
 }
 
+DEFINE_AUTO(replay_close, struct replay *)
+
 enum fs_status replay_open(const struct replay_open_options *options, struct replay **out,
                            struct err *err)
 {
-    struct replay *replay = calloc(1, sizeof(*replay));
+    AUTO(replay_close_at) struct replay *replay = calloc(1, sizeof(*replay));
     enum fs_status status;
 
     *out = NULL;
     if (replay == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     replay->options = *options;
     replay->options.path = replay->options.at = NULL;
@@ -96,13 +95,12 @@ enum fs_status replay_open(const struct replay_open_options *options, struct rep
         status = begin_at(replay, options->at, err);
         replay->quiet_ns = age_of(player_last(replay->player).at_ns);
     }
-    status = status == ST_OK ? replay_chart_open(replay->path, &replay->chart, err) : status;
-    replay_marks_begin(replay);
-    if (status != ST_OK) {
-        replay_close(replay);
-        return status;
+    if (status == ST_OK) {
+        status = replay_chart_open(replay->path, &replay->chart, err);
     }
-    *out = replay;
+    replay_marks_begin(replay);
+    TRY(status);
+    *out = TAKE(replay);
     return ST_OK;
 }
 
@@ -251,11 +249,10 @@ static enum fs_status step_event(struct replay *replay, bool is_back, struct err
                        is_back ? "this is the first event" : "this is the last event");
         return ST_OK;
     }
-    if (status == ST_OK) {
-        replay_event_text(player_event(replay->player), text, sizeof(text));
-        replay_message(replay, SEV_INFO, "%s", text);
-    }
-    return status;
+    TRY(status);
+    replay_event_text(player_event(replay->player), text, sizeof(text));
+    replay_message(replay, SEV_INFO, "%s", text);
+    return ST_OK;
 }
 
 static enum fs_status step_incident(struct replay *replay, bool is_back, struct err *err)
@@ -285,19 +282,15 @@ static enum fs_status step_incident(struct replay *replay, bool is_back, struct 
 
 static enum fs_status show_difference(struct replay *replay, int64_t mono_ns, struct err *err)
 {
-    struct player *other = NULL;
+    AUTO(player_close_at) struct player *other = NULL;
     enum fs_status status = player_open(replay->path, &other, err);
 
     replay_find_end(replay);
-    if (status == ST_OK) {
-        status = player_seek(other, mono_ns, err);
-    }
-    if (status == ST_OK) {
-        replay_difference(player_model(other), replay_model(replay), &replay->list);
-        replay->is_list_open = true;
-    }
-    player_close(other);
-    return status;
+    TRY(status);
+    TRY(player_seek(other, mono_ns, err));
+    replay_difference(player_model(other), replay_model(replay), &replay->list);
+    replay->is_list_open = true;
+    return ST_OK;
 }
 
 static enum fs_status find(struct replay *replay, const char *text, struct err *err)

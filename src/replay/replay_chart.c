@@ -38,22 +38,22 @@ struct replay_chart {
     int64_t drawn_ns; /* real time */
 };
 
+DEFINE_AUTO(replay_chart_close, struct replay_chart *)
+
 enum fs_status replay_chart_open(const char *path, struct replay_chart **out, struct err *err)
 {
-    struct replay_chart *reader = calloc(1, sizeof(*reader));
+    AUTO(replay_chart_close_at) struct replay_chart *reader = calloc(1, sizeof(*reader));
 
     *out = NULL;
     if (reader == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     reader->chart = chart_create(alloc_heap());
-    enum fs_status status = reader->chart != NULL ? player_open(path, &reader->player, err)
-                                                  : err_set(err, ST_NO_MEMORY, "out of memory");
-    if (status != ST_OK) {
-        replay_chart_close(reader);
-        return status;
+    if (reader->chart == NULL) {
+        return err_no_memory(err);
     }
-    *out = reader;
+    TRY(player_open(path, &reader->player, err));
+    *out = TAKE(reader);
     return ST_OK;
 }
 

@@ -39,7 +39,7 @@ enum fs_status replay_find_begin(struct replay *replay, const char *text, struct
 
     replay_find_end(replay);
     if (find == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     status = player_open(replay->path, &find->player, err);
     if (status == ST_OK) {

@@ -140,8 +140,6 @@ enum fs_status replay_mark(struct replay *replay, const char *note, struct err *
         .seq = place.seq, .mono_ns = place.mono_ns, .at_ns = place.at_ns};
     const char *user = getenv("USER");
     char clock[DURATION_TEXT_BYTES];
-    enum fs_status status = ST_OK;
-
     if (replay->options.mark != NULL) {
         replay->options.mark(replay->options.context, place.seq, place.at_ns, note);
         return ST_OK;
@@ -149,11 +147,8 @@ enum fs_status replay_mark(struct replay *replay, const char *note, struct err *
     if (replay->marks == NULL) {
         return err_set(err, ST_IO, "cannot add a mark: this recording's marks file is unreadable");
     }
-    status = marks_add(replay->marks, &at, note, user != NULL ? user : "", err);
-    if (status == ST_OK) {
-        (void)time_print_clock(clock, place.at_ns);
-        replay_message(replay, SEV_INFO, "marked %s%s%.200s", clock, note[0] != '\0' ? ": " : "",
-                       note);
-    }
-    return status;
+    TRY(marks_add(replay->marks, &at, note, user != NULL ? user : "", err));
+    (void)time_print_clock(clock, place.at_ns);
+    replay_message(replay, SEV_INFO, "marked %s%s%.200s", clock, note[0] != '\0' ? ": " : "", note);
+    return ST_OK;
 }

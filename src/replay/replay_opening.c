@@ -51,18 +51,14 @@ static void *open_in_thread(void *context)
 enum fs_status replay_opening_start(const struct replay_open_options *options,
                                     struct replay_opening **out, struct err *err)
 {
-    struct replay_opening *opening = calloc(1, sizeof(*opening));
+    AUTO_FREE struct replay_opening *opening = calloc(1, sizeof(*opening));
     if (opening == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     opening->options = *options;
     text_copy(opening->path, sizeof(opening->path), options->path);
-    enum fs_status status = thread_start(&opening->thread, open_in_thread, opening, err);
-    if (status != ST_OK) {
-        free(opening);
-        return status;
-    }
-    *out = opening;
+    TRY(thread_start(&opening->thread, open_in_thread, opening, err));
+    *out = TAKE(opening);
     return ST_OK;
 }
 

@@ -40,11 +40,9 @@ static void stamp_of(int64_t at_ns, char stamp[STAMP_BYTES])
 
 static bool continues_file(const char *path, const char *name)
 {
-    struct recording *recording = NULL;
-    bool is_next = recording_open(path, &recording, NULL) == ST_OK &&
-                   strcmp(recording_head(recording)->prev_file, name) == 0;
-    recording_close(recording);
-    return is_next;
+    AUTO(recording_close_at) struct recording *recording = NULL;
+    return recording_open(path, &recording, NULL) == ST_OK &&
+           strcmp(recording_head(recording)->prev_file, name) == 0;
 }
 
 static bool find_next(const struct replay *replay, char path[REPLAY_PATH_BYTES])
@@ -56,7 +54,8 @@ static bool find_next(const struct replay *replay, char path[REPLAY_PATH_BYTES])
     int64_t end_ns = player_last(replay->player).at_ns;
     stamp_of(end_ns, first);
     stamp_of(end_ns + LATE_NS, last);
-    DIR *rows = path_sibling(folder, REPLAY_PATH_BYTES, replay->path, ".") ? opendir(folder) : NULL;
+    AUTO(closedir_at) DIR *rows =
+        path_sibling(folder, REPLAY_PATH_BYTES, replay->path, ".") ? opendir(folder) : NULL;
     for (const struct dirent *row = rows != NULL ? readdir(rows) : NULL; row != NULL && !is_found;
          row = readdir(rows)) {
         const char *name = row->d_name;
@@ -66,9 +65,6 @@ static bool find_next(const struct replay *replay, char path[REPLAY_PATH_BYTES])
                    strstr(name, RECORDER_SUFFIX) != NULL &&
                    path_sibling(path, REPLAY_PATH_BYTES, replay->path, name) &&
                    continues_file(path, path_name(replay->path));
-    }
-    if (rows != NULL) {
-        closedir(rows);
     }
     return is_found;
 }

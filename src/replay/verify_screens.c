@@ -105,8 +105,7 @@ static void compare(struct screens *screens, const struct event *event)
 /* Restart the second model as a copy of the player's. */
 static bool begin_fold(struct screens *screens)
 {
-    struct strbuf lines;
-    strbuf_init(&lines, alloc_heap());
+    TEXT_BUF(lines);
     snapshot_write(player_model(screens->player), &lines);
     model_destroy(screens->fold);
     screens->fold = model_create(alloc_heap(), NULL);
@@ -114,7 +113,6 @@ static bool begin_fold(struct screens *screens)
     for (const char *at = lines.text; is_good && *at != '\0'; at += strcspn(at, "\n") + 1) {
         is_good = snapshot_read_line(screens->fold, at, strcspn(at, "\n"), NULL) == ST_OK;
     }
-    strbuf_destroy(&lines);
     return is_good && snapshot_read_end(screens->fold, NULL) == ST_OK;
 }
 
@@ -160,7 +158,7 @@ static enum fs_status play_all(struct screens *screens, struct err *err)
     enum fs_status status = ST_OK;
     while (status == ST_OK && event != NULL) {
         if (!follow(screens, event) || screens->loaded.has_failed) {
-            return err_set(err, ST_NO_MEMORY, "out of memory");
+            return err_no_memory(err);
         }
         if (event->type == EVT_SHOWN) {
             compare(screens, event);
@@ -172,10 +170,10 @@ static enum fs_status play_all(struct screens *screens, struct err *err)
 
 enum fs_status screens_verify(const char *path, struct screens_report *report, struct err *err)
 {
-    struct screens *screens = calloc(1, sizeof(*screens));
+    AUTO_FREE struct screens *screens = calloc(1, sizeof(*screens));
     memset(report, 0, sizeof(*report));
     if (screens == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     screens->report = report;
     strbuf_init(&screens->loaded, alloc_heap());
@@ -191,6 +189,5 @@ enum fs_status screens_verify(const char *path, struct screens_report *report, s
     ui_destroy(screens->screen.ui);
     model_destroy(screens->fold);
     strbuf_destroy(&screens->loaded);
-    free(screens);
     return status;
 }
