@@ -82,8 +82,7 @@ static void put_counts(const struct ready_report *report, struct json_out *out)
 void check_json(const struct ready_report *report, const char *context, struct strbuf *out)
 {
     struct json_out json = json_out_object(out);
-    struct strbuf summary;
-    strbuf_init(&summary, alloc_heap());
+    TEXT_BUF(summary);
     check_summary(report, &summary);
     json_time(&json, "time", report->at_ns);
     json_text(&json, "config", context);
@@ -100,5 +99,4 @@ void check_json(const struct ready_report *report, const char *context, struct s
     json_close(&json, ']');
     json_close(&json, '}');
     out->has_failed = out->has_failed || summary.has_failed;
-    strbuf_destroy(&summary);
 }

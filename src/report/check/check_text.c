@@ -103,8 +103,7 @@ static void print_result(const struct check_style *style, enum ready_result resu
 static void print_fix(const struct check_style *style, const char *label, const char *text,
                       struct strbuf *out)
 {
-    struct strbuf fix;
-    strbuf_init(&fix, out->alloc);
+    TEXT_BUF_IN(fix, out->alloc);
     for (const char *at; style->config_path != NULL && (at = strstr(text, COMMAND)) != NULL;
          text = at + strlen(COMMAND)) {
         strbuf_printf(&fix, "%.*s" COMMAND "--config ", (int)(at - text), text);
@@ -116,7 +115,6 @@ static void print_fix(const struct check_style *style, const char *label, const 
     put_wrapped(style, fix.text, strlen(label), strlen(label), out);
     strbuf_put_char(out, '\n');
     out->has_failed = out->has_failed || fix.has_failed;
-    strbuf_destroy(&fix);
 }
 
 static void print_line(const struct check_style *style, const struct ready_line *line,
@@ -148,7 +146,6 @@ static void print_rest(const struct ready_report *report, const struct check_sty
                        struct strbuf *out)
 {
     uint32_t passed = 0, unknown = 0, unchecked = 0, notes = 0;
-    struct strbuf text;
     for (size_t i = 0; i < report->count; i++) {
         const struct ready_check *check = &report->checks[i];
         bool is_go = check->result == READY_GO;
@@ -161,7 +158,7 @@ static void print_rest(const struct ready_report *report, const struct check_sty
         }
         notes += is_go && notes == before && check->remedy.length > 0 ? 1 : 0;
     }
-    strbuf_init(&text, out->alloc);
+    TEXT_BUF_IN(text, out->alloc);
     strbuf_printf(&text, "%u check%s passed", passed, passed == 1 ? "" : "s");
     if (unknown > 0) {
         strbuf_printf(&text, ", %u UNKNOWN", unknown);
@@ -176,7 +173,6 @@ static void print_rest(const struct ready_report *report, const struct check_sty
     put_wrapped(style, text.text, 0, 0, out);
     strbuf_put_char(out, '\n');
     out->has_failed = out->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 void check_text(const struct ready_report *report, const char *context,

@@ -152,24 +152,22 @@ static enum fs_status skip_calm(struct export_job *job, struct err *err)
         return ST_OK;
     }
     uint64_t verdicts = view_transitions(player_model(job->player));
-    enum fs_status status = player_seek(job->player, to_ns, err);
-    if (status == ST_OK && view_transitions(player_model(job->player)) != verdicts) {
+    TRY(player_seek(job->player, to_ns, err));
+    if (view_transitions(player_model(job->player)) != verdicts) {
         job->look_ns = to_ns;
         return player_seek_seq(job->player, from.seq, err);
     }
-    if (status == ST_OK) {
-        uint64_t to = player_place(job->player).seq;
-        uint64_t missing = missing_between(player_recording(job->player), from.seq, to);
-        uint64_t events = to - from.seq - missing;
-        review_skip(job->state, player_model(job->player), events);
-        if (missing > 0) {
-            review_take_gap(job->state, player_model(job->player), player_recording(job->player),
-                            from, player_place(job->player));
-        }
-        job->skipped += events;
-        job->lost += missing;
+    uint64_t to = player_place(job->player).seq;
+    uint64_t missing = missing_between(player_recording(job->player), from.seq, to);
+    uint64_t events = to - from.seq - missing;
+    review_skip(job->state, player_model(job->player), events);
+    if (missing > 0) {
+        review_take_gap(job->state, player_model(job->player), player_recording(job->player), from,
+                        player_place(job->player));
     }
-    return status;
+    job->skipped += events;
+    job->lost += missing;
+    return ST_OK;
 }
 
 /* ---- the span ---- */
@@ -195,10 +193,8 @@ static enum fs_status take(struct export_job *job, const struct event *event, st
 /* Apply the marks from the marks file. A cast shows them like the operator's own. */
 static enum fs_status take_marks(struct export_job *job, uint64_t seq, struct err *err)
 {
-    enum fs_status status = ST_OK;
     size_t count = job->marks != NULL ? marks_count(job->marks) : 0;
-    while (status == ST_OK && job->next_mark < count &&
-           marks_get(job->marks, job->next_mark)->seq <= seq) {
+    while (job->next_mark < count && marks_get(job->marks, job->next_mark)->seq <= seq) {
         const struct recording_incident *mark = marks_get(job->marks, job->next_mark++);
         const struct event event = {.type = EVT_MARK,
                                     .seq = mark->seq,
@@ -208,10 +204,10 @@ static enum fs_status take_marks(struct export_job *job, uint64_t seq, struct er
         if (job->format->print != NULL) {
             review_take_note(job->state, player_model(job->player), mark->text);
         } else {
-            status = take(job, &event, err);
+            TRY(take(job, &event, err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 /* Record that the events between two positions are missing. */
@@ -254,7 +250,9 @@ static enum fs_status play(struct export_job *job, struct err *err)
         }
         if (status == ST_OK) {
             status = take(job, event, err);
-            status = status == ST_OK ? take_marks(job, event->seq, err) : status;
+            if (status == ST_OK) {
+                status = take_marks(job, event->seq, err);
+            }
             print_progress(job, events);
         }
         if (status == ST_OK) {
@@ -282,8 +280,12 @@ enum fs_status export_run(struct export_job *job, struct err *err)
            marks_get(job->marks, job->next_mark)->seq < player_place(job->player).seq) {
         job->next_mark++; /* before the span */
     }
-    status = status == ST_OK ? begin_format(job, err) : status;
-    status = status == ST_OK ? play(job, err) : status;
+    if (status == ST_OK) {
+        status = begin_format(job, err);
+    }
+    if (status == ST_OK) {
+        status = play(job, err);
+    }
     if (job->has_progress) {
         (void)fprintf(stderr, "\r%20s\r", "");
     }
@@ -297,7 +299,9 @@ enum fs_status export_run(struct export_job *job, struct err *err)
         free(job->state);
     }
     job->state = NULL;
-    status = status == ST_OK ? flush_text(job, 0, err) : status;
+    if (status == ST_OK) {
+        status = flush_text(job, 0, err);
+    }
     strbuf_destroy(&job->text);
     return status;
 }

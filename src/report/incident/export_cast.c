@@ -228,25 +228,22 @@ enum fs_status export_cast_begin(struct export_job *job, const struct model *mod
     strbuf_init(&export->frame, alloc_heap());
     export->cast.version = job->cast_version;
     theme_init(&theme);
-    enum fs_status status = ui_create(&options, &export->ui, err);
-    status = status == ST_OK ? film_create(&theme, job->is_mono, &export->film, err) : status;
-    if (status == ST_OK) {
-        set_theme(job, export, job->theme != NULL ? job->theme : "default");
-        export->clock_ns = export->activity_ns = model_mono_ns(model);
-        export->changes = model_changes(model);
-        put_frame(job, export, model);
-    }
-    return status;
+    TRY(ui_create(&options, &export->ui, err));
+    TRY(film_create(&theme, job->is_mono, &export->film, err));
+    set_theme(job, export, job->theme != NULL ? job->theme : "default");
+    export->clock_ns = export->activity_ns = model_mono_ns(model);
+    export->changes = model_changes(model);
+    put_frame(job, export, model);
+    return ST_OK;
 }
 
 enum fs_status export_cast_take(struct export_job *job, const struct model *model,
-                                const struct event *event, struct err *err)
+                                const struct event *event, struct err *)
 {
     struct cast_export *export = job->state;
     struct recorder_view recorder;
     int64_t now_ns = model_mono_ns(model);
     bool has_activity = is_activity(export, model, event);
-    (void)err;
     advance_clock(job, export, now_ns, has_activity);
     put_marker(job, export, event);
     bool is_held = job->idle_ns > 0 && now_ns - export->activity_ns > job->idle_ns;
@@ -261,10 +258,9 @@ enum fs_status export_cast_take(struct export_job *job, const struct model *mode
     return ST_OK;
 }
 
-void export_cast_end(struct export_job *job, const struct model *model)
+void export_cast_end(struct export_job *job, const struct model *)
 {
-    struct cast_export *export = job->state;
-    (void)model;
+    AUTO_FREE struct cast_export *export = job->state;
     if (export->has_head) {
         strbuf_reset(&export->frame);
         film_end(export->film, &export->frame);
@@ -275,5 +271,4 @@ void export_cast_end(struct export_job *job, const struct model *model)
     ui_destroy(export->ui);
     strbuf_destroy(&export->frame);
     free(export->screen);
-    free(export);
 }

@@ -105,14 +105,12 @@ static void put_count(struct csv *csv, const char *field, int64_t count, bool is
 /* Set the subject cell, such as "mirror APP/EVENTS". The first part is always a literal. */
 static void name_subject(struct csv *csv, const char *const *parts)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (size_t i = 0; parts[i] != NULL; i++) {
         strbuf_put(&text, parts[i]);
     }
     strbuf_reset(&csv->subject);
     csv_text(&csv->subject, text.text);
-    strbuf_destroy(&text);
 }
 #define SUBJECT(csv, ...) name_subject((csv), TEXT_PARTS(__VA_ARGS__))
 
@@ -343,10 +341,9 @@ enum fs_status export_csv_begin(struct export_job *job, const struct model *mode
 }
 
 enum fs_status export_csv_take(struct export_job *job, const struct model *model,
-                               const struct event *event, struct err *err)
+                               const struct event *event, struct err *)
 {
     struct series *series = job->state;
-    (void)err;
     review_take(&series->review, model, event);
     if (model_mono_ns(model) >= series->next_ns) {
         put_sample(job, model);
@@ -369,7 +366,7 @@ static void put_net_loss(struct csv *csv, const struct net_loss *loss, bool lack
 /* The last rows have the net loss of each failover. */
 void export_csv_end(struct export_job *job, const struct model *model)
 {
-    struct series *series = job->state;
+    AUTO_FREE struct series *series = job->state;
     struct csv csv = {.out = &job->text};
     strbuf_init(&csv.subject, alloc_heap());
     (void)time_print_iso(csv.time, model_at_ns(model));
@@ -384,5 +381,4 @@ void export_csv_end(struct export_job *job, const struct model *model)
     }
     strbuf_destroy(&csv.subject);
     review_destroy(&series->review);
-    free(series);
 }

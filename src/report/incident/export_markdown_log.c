@@ -275,7 +275,7 @@ void markdown_timeline(const struct review *review, const struct review_incident
     struct rows all = find_lines(review, incident, true);
     size_t runs = review->action_tally.count;
     size_t problems = incident != NULL ? incident->problem_tally.count : 0;
-    struct end_line *ends = calloc(runs + problems + 1, sizeof(*ends));
+    AUTO_FREE struct end_line *ends = calloc(runs + problems + 1, sizeof(*ends));
     for (size_t i = 0; ends != NULL && i < runs; i++) {
         if (review_is_of(&review->actions[i], incident)) {
             add_run_end(&all, &review->actions[i], &ends[i]);
@@ -287,7 +287,6 @@ void markdown_timeline(const struct review *review, const struct review_incident
     strbuf_put(out, "## Timeline\n\n" OPEN_MARK
                     "pages, calls, messages and decisions that farshore did not see.\n\n");
     put_rows(&all, put_table_head(review, incident, out), TIMELINE_ROWS, out);
-    free(ends);
 }
 
 void markdown_log(const struct review *review, const struct review_incident *incident,

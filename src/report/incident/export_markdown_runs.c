@@ -37,13 +37,11 @@ static bool is_shown(const struct review_action *action, const struct review_inc
 
 static void put_result(const struct review_action *action, struct strbuf *out)
 {
-    struct strbuf result;
     strbuf_printf(out, action->state == ACT_DONE ? "%s" : "**%s**",
                   name_of(&names_act_state, action->state));
-    strbuf_init(&result, alloc_heap());
+    TEXT_BUF(result);
     guard_put_number_last(action->text != NULL ? action->text : "", &result);
     put_named(out, ": ", result.text);
-    strbuf_destroy(&result);
 }
 
 void markdown_stall(const struct review_action *action, struct strbuf *out)

@@ -50,11 +50,10 @@ static bool may_overlap_others(const struct review_incident *incident,
 }
 
 static void take_review(const struct export_source *source, const struct review *review,
-                        struct strbuf *out)
+                        struct strbuf *)
 {
     const struct reading *reading = source->context;
     struct incident_list *list = reading->list;
-    (void)out;
     list->tally.more += review->incident_tally.more;
     for (size_t i = 0; i < review->incident_tally.count; i++) {
         const struct review_incident *incident = &review->incidents[i];

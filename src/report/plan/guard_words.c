@@ -131,9 +131,8 @@ void phrase_explain(const char *phrase, phrase_token_fn *add, void *context)
     };
     const char *waivers = phrase_waivers(phrase);
     const char *end = waivers != NULL ? waivers - strlen(PHRASE_WAIVE) : phrase + strlen(phrase);
-    struct strbuf text;
 
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (size_t i = 0; i < ARRAY_COUNT(tokens); i++) {
         const char *found = strstr(phrase, tokens[i].token);
         if (found != NULL && found < end) {
@@ -163,5 +162,4 @@ void phrase_explain(const char *phrase, phrase_token_fn *add, void *context)
         put_risk(&risk, &text);
         add(context, text.text);
     }
-    strbuf_destroy(&text);
 }

@@ -104,11 +104,9 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
     for (size_t i = 0; i < count; i++) {
         put_option("--waive", waivers[i].id, out);
     }
-    struct strbuf phrase;
-    strbuf_init(&phrase, out->alloc);
+    TEXT_BUF_IN(phrase, out->alloc);
     plan_command_phrase(plan, report, &phrase);
     put_option("--reason", "TEXT", out);
     put_option("--confirm", phrase.text, out);
     out->has_failed = out->has_failed || phrase.has_failed;
-    strbuf_destroy(&phrase);
 }

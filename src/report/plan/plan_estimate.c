@@ -185,8 +185,7 @@ static int64_t rounded_ms(int64_t ns)
 
 static void put_phases(const struct estimate *estimate, struct json_out *out)
 {
-    struct strbuf title;
-    strbuf_init(&title, alloc_heap());
+    TEXT_BUF(title);
     json_open(out, "phases", '[');
     for (uint32_t i = 0; i < estimate->phases.count; i++) {
         enum phase phase = estimate->phases.order[i];
@@ -202,7 +201,6 @@ static void put_phases(const struct estimate *estimate, struct json_out *out)
         out->buf->has_failed = out->buf->has_failed || title.has_failed;
     }
     json_close(out, ']');
-    strbuf_destroy(&title);
 }
 
 static void put_ms(const char *key, struct estimate_time time, struct json_out *out)

@@ -174,8 +174,7 @@ static void put_steps(struct json_out *out, const struct plan *plan)
     json_open(out, "steps", '[');
     for (uint32_t i = 0; i < plan->step_count; i++) {
         const struct plan_step *step = &plan->steps[i];
-        struct strbuf request;
-        strbuf_init(&request, alloc_heap());
+        TEXT_BUF(request);
         if (step->request != NULL) {
             strbuf_put(&request, step->request);
         } else {
@@ -198,7 +197,6 @@ static void put_steps(struct json_out *out, const struct plan *plan)
         json_close(out, '}');
         json_close(out, '}');
         out->buf->has_failed = out->buf->has_failed || request.has_failed;
-        strbuf_destroy(&request);
     }
     json_close(out, ']');
 }
@@ -206,11 +204,10 @@ static void put_steps(struct json_out *out, const struct plan *plan)
 void plan_json(const struct plan *plan, const struct guard_report *report, struct strbuf *buf)
 {
     char hash[PLAN_HASH_BYTES];
-    struct strbuf confirm;
     struct json_out out = {.buf = buf};
     const struct total_loss_view *loss = &plan->loss;
     bool is_there = plan->lack == NULL && !plan->has_failed;
-    strbuf_init(&confirm, alloc_heap());
+    TEXT_BUF(confirm);
     plan_confirm(plan, report, &confirm);
     plan_hash(plan, hash);
     json_open(&out, NULL, '{');
@@ -256,5 +253,4 @@ void plan_json(const struct plan *plan, const struct guard_report *report, struc
     plan_tails_json(plan, &out);
     json_close(&out, '}');
     buf->has_failed = buf->has_failed || confirm.has_failed;
-    strbuf_destroy(&confirm);
 }

@@ -151,14 +151,12 @@ void plan_naming_text(const struct plan *plan, struct strbuf *out)
     print_moves(plan, out);
     print_gaps(plan, out);
     for (uint32_t i = 0; i < plan->stream_count; i++) {
-        struct strbuf words;
-        strbuf_init(&words, out->alloc);
+        TEXT_BUF_IN(words, out->alloc);
         plan_naming_words(&plan->streams[i], &words);
         if (words.length > 0) {
             strbuf_printf(out, "%s  %s: %s\n", shown++ == 0 ? "\nAPPLICATIONS\n" : "",
                           plan->streams[i].name, words.text);
         }
-        strbuf_destroy(&words);
     }
     if (!plan->keeps_names && is_any_down(plan)) {
         strbuf_printf(out, "  %s\n", plan->strategy->words->to_keep_names);

@@ -20,20 +20,16 @@
 
 static void cell_of_loss(struct table *table, const struct loss_view *loss)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     plan_put_range(loss->low, loss->high, &text);
     table_cell(table, loss->is_known ? text.text : "unknown");
-    strbuf_destroy(&text);
 }
 
 static void cell_of_values(struct table *table, const char *json)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     plan_put_values(json, &text);
     table_cell(table, text.text);
-    strbuf_destroy(&text);
 }
 
 static bool is_obstacle(const struct guard_finding *row)
@@ -361,14 +357,11 @@ static void print_accepted(void *context, const char *text)
 static void print_phrase_meaning(const struct plan *plan, const struct guard_report *report,
                                  struct strbuf *out)
 {
-    struct strbuf phrase, accepted;
-    strbuf_init(&phrase, alloc_heap());
+    TEXT_BUF(phrase);
     plan_command_phrase(plan, report, &phrase);
-    strbuf_init(&accepted, alloc_heap());
+    TEXT_BUF(accepted);
     phrase_explain(phrase.text, print_accepted, &accepted);
     strbuf_printf(out, "%s%s", accepted.length > 0 ? "\n" : "", accepted.text);
-    strbuf_destroy(&accepted);
-    strbuf_destroy(&phrase);
 }
 
 static void print_run_command(const struct plan *plan, const struct guard_report *report,

@@ -123,9 +123,8 @@ static void put_json(const struct model *model, size_t region, int code, struct 
 {
     struct return_view view;
     struct json_out out = {.buf = line};
-    struct strbuf text;
     view_return(model, region, &view);
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     return_advice(model, region, &text);
     json_open(&out, NULL, '{');
     json_text(&out, "verb", "return");
@@ -154,7 +153,6 @@ static void put_json(const struct model *model, size_t region, int code, struct 
     json_close(&out, '}');
     strbuf_put_char(line, '\n');
     line->has_failed = line->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 static int exit_code_of(const struct return_view *view)

@@ -133,8 +133,7 @@ static void end_stop(struct summary *summary, const struct guard_finding *stop)
 {
     const struct guard_report *report = summary->report;
     const struct guard_finding *last = stop;
-    struct strbuf ids;
-    strbuf_init(&ids, alloc_heap());
+    TEXT_BUF(ids);
     strbuf_put(&ids, stop->id);
     for (uint32_t i = 0; i < report->count; i++) {
         if (guard_explains(stop, &report->rows[i]) && !guard_has_number(last, report->rows[i].id)) {
@@ -149,7 +148,6 @@ static void end_stop(struct summary *summary, const struct guard_finding *stop)
                                                          .finding = stop,
                                                          .ids = ids.text});
     strbuf_reset(&summary->text);
-    strbuf_destroy(&ids);
 }
 
 /* Another remedy means another cause, unless the remedy is a waiver that names its stream. */

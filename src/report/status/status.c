@@ -183,9 +183,8 @@ void status_text(const struct model *model, int64_t lag_warn_ns, const char *con
     struct problem_list problems;
     const struct judgement result = evaluate_sections(model, lag_warn_ns, &problems);
     const struct status_section *section = NULL;
-    struct strbuf healthy;
+    TEXT_BUF(healthy);
     const struct status_input in = {model, &result, config_path, is_verbose ? NULL : &healthy};
-    strbuf_init(&healthy, alloc_heap());
     put_problems(model, &result, out);
     for (unsigned at = 0; (section = next_section(OUTPUT_TEXT, &at)) != NULL;) {
         section->text(&in, out);
@@ -198,7 +197,6 @@ void status_text(const struct model *model, int64_t lag_warn_ns, const char *con
         strbuf_put(out, "Add --verbose for every signal, server, link and stream.\n");
     }
     out->has_failed = out->has_failed || healthy.has_failed;
-    strbuf_destroy(&healthy);
 }
 
 void status_prometheus(const struct model *model, int64_t lag_warn_ns, struct strbuf *out)

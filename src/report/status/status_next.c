@@ -34,9 +34,8 @@ static void put_step(const struct status_input *in, const struct next_view *step
 static void json_next_step(const struct status_input *in, struct json_out *out)
 {
     struct next_view step;
-    struct strbuf text;
     view_next(in->model, &step);
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     bool is_known = step.text[0] != '\0';
     json_open(out, "next", '{');
     json_text(out, "step", is_known ? name_of(&names_next_kind, step.kind) : NULL);
@@ -51,7 +50,6 @@ static void json_next_step(const struct status_input *in, struct json_out *out)
     strbuf_reset(&text);
     json_text(out, "command", put_command(in, &step, &text) ? text.text : NULL);
     json_close(out, '}');
-    strbuf_destroy(&text);
 }
 
 static void print_loss(const struct model *model, struct strbuf *out)

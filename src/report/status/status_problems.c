@@ -117,9 +117,8 @@ bool status_counts_problem(const struct problem_list *list, size_t index)
             (!problem->is_clearing && problem->for_ns >= problem->kind->lasting_ns));
 }
 
-static void evaluate_problems(const struct model *model, struct judgement *out)
+static void evaluate_problems(const struct model *, struct judgement *out)
 {
-    (void)model;
     for (size_t i = 0; i < out->problems->count; i++) {
         if (status_counts_problem(out->problems, i)) {
             status_raise_problem(out, &out->problems->at[i]);

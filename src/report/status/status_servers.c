@@ -413,10 +413,9 @@ const struct status_section section_meta = {
     .judge = evaluate_meta,
 };
 
-static void evaluate_survival(const struct model *model, struct judgement *out)
+static void evaluate_survival(const struct model *, struct judgement *out)
 {
     const struct problem *problem = problems_find(out->problems, &problem_survival);
-    (void)model;
     if (problem != NULL) {
         status_raise_problem(out, problem);
     }

@@ -145,8 +145,7 @@ static void text_stream_quorums(const struct status_input *in, struct strbuf *ou
                                         "QUORUM", "STOPS WITHOUT", NULL};
     struct stream_quorum_view stream;
     struct status_rows rows;
-    struct strbuf cell;
-    strbuf_init(&cell, alloc_heap());
+    TEXT_BUF(cell);
     rows_begin(&rows, in, heads);
     for (uint32_t cursor = 0; view_stream_quorum(model, &cursor, &stream);) {
         if (!rows_take(&rows, stream.has_quorum == TRI_YES && stream.alive == stream.replicas)) {
@@ -162,7 +161,6 @@ static void text_stream_quorums(const struct status_input *in, struct strbuf *ou
     }
     rows_end(&rows, "stream", out);
     out->has_failed = out->has_failed || cell.has_failed;
-    strbuf_destroy(&cell);
 }
 
 static void text_quorums(const struct status_input *in, struct strbuf *out)
