@@ -107,7 +107,7 @@ static enum ready_flip flip_of_failed_read(const struct dns_read_result *result)
 static void plan_records(struct check_flip *flip)
 {
     const struct dns_readings *reported = &flip->reported;
-    struct plan *plan =
+    AUTO(plan_destroy_at) struct plan *plan =
         flip->to != NULL ? plan_make_leads(reported->rows, reported->count, flip->to, alloc_heap())
                          : NULL;
     for (size_t i = 0; i < reported->count; i++) {
@@ -127,7 +127,6 @@ static void plan_records(struct check_flip *flip)
         }
         text_copy(outcome->why, sizeof(outcome->why), why);
     }
-    plan_destroy(plan);
 }
 
 /* ---- write permission ---- */
@@ -200,15 +199,13 @@ static void *test_providers(void *context)
 
 static const char *store_values(const char *const *list, size_t count, struct ready_facts *facts)
 {
-    struct strbuf values;
-    strbuf_init(&values, alloc_heap());
+    TEXT_BUF(values);
     for (size_t i = 0; i < count; i++) {
         strbuf_put(&values, i > 0 ? " " : "");
         strbuf_put(&values, list[i]);
     }
     const char *kept = ready_text(facts, values.text);
     facts->has_failed = facts->has_failed || values.has_failed;
-    strbuf_destroy(&values);
     return kept;
 }
 

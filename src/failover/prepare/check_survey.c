@@ -227,7 +227,7 @@ enum fs_status check_survey(const struct config *config, const char *untested,
     if (fetch_ctx.jobs == NULL || fetch_ctx.asked == NULL) {
         free(fetch_ctx.jobs);
         free(fetch_ctx.asked);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     check_take_config(config, facts);
     out->flip = facts->is_scheduled ? NULL : check_flip_begin(config, facts);

@@ -23,8 +23,7 @@ static bool fetch_config(struct plan_each *each, uint32_t at)
 {
     const struct plan_stream *stream = &each->plan->streams[at];
     char **raws = each->context; /* one config for each stream of the plan; NULL if not fetched */
-    struct api_reply reply = {0};
-    struct strbuf config;
+    API_REPLY(reply);
     if (!stream->is_unread) {
         return true;
     }
@@ -34,14 +33,12 @@ static bool fetch_config(struct plan_each *each, uint32_t at)
     bool is_answered =
         api_read(api_in_account(each->api, stream->account_key), &request, &reply, NULL) == ST_OK &&
         reply.outcome != OUTCOME_UNKNOWN && !reply.is_unsent;
-    strbuf_init(&config, alloc_heap());
+    TEXT_BUF(config);
     struct json_span reported = json_get(json_span_buf(&reply.body), "config");
     if (reply.outcome == OUTCOME_OK && reported.length > 0 &&
         plan_read_config(reported.text, reported.length, &config, NULL) == ST_OK) {
         raws[at] = strdup(config.text);
     }
-    strbuf_destroy(&config);
-    api_reply_end(&reply);
     return is_answered;
 }
 
@@ -83,7 +80,7 @@ void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_li
     if (unread + read == 0) {
         return;
     }
-    char **raws = calloc(plan->stream_count, sizeof(*raws));
+    AUTO_FREE char **raws = calloc(plan->stream_count, sizeof(*raws));
     received->configs = calloc(unread + read, sizeof(*received->configs));
     if (raws != NULL && received->configs != NULL) {
         each.context = raws;
@@ -93,5 +90,4 @@ void plan_fetch_configs(struct api *api, const struct plan *plan, struct plan_li
     for (uint32_t i = 0; raws != NULL && i < plan->stream_count; i++) {
         free(raws[i]);
     }
-    free(raws);
 }

@@ -88,17 +88,15 @@ static bool take_row(struct rows *rows, const struct plan_consumer *stream, stru
     struct plan_consumer row = *stream;
     struct json_span config = json_get(info, "config");
     char name[NAME_BYTES] = "";
-    struct strbuf raw;
     bool is_whole = consumer_read_name(config, name, sizeof(name));
     if (!consumer_outlives_client(config) || !json_has(info, "created") ||
         consumer_is_of_mirror(config)) {
         return true;
     }
-    strbuf_init(&raw, alloc_heap());
+    TEXT_BUF(raw);
     is_whole = is_whole && plan_read_config(config.text, config.length, &raw, NULL) == ST_OK;
     row.consumer = is_whole ? ready_text(&rows->received->consumer_texts, name) : NULL;
     row.raw = is_whole ? ready_text(&rows->received->consumer_texts, raw.text) : NULL;
-    strbuf_destroy(&raw);
     return row.consumer != NULL && row.raw != NULL &&
            json_get_time(info, "created", &row.created_ns) && add_row(rows, &row);
 }
@@ -144,7 +142,7 @@ void plan_fetch_consumers(struct api *api, const struct plan *plan,
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         unheard += plan->streams[i].has_unreported_consumers ? 1 : 0;
     }
-    struct pair *pairs = unheard > 0 ? calloc(plan->stream_count, sizeof(*pairs)) : NULL;
+    AUTO_FREE struct pair *pairs = unheard > 0 ? calloc(plan->stream_count, sizeof(*pairs)) : NULL;
     if (pairs == NULL) {
         return;
     }
@@ -159,7 +157,6 @@ void plan_fetch_consumers(struct api *api, const struct plan *plan,
             strbuf_destroy(&pairs[i].lists[which]);
         }
     }
-    free(pairs);
     if (received->consumer_count > 0) {
         qsort(received->consumers, received->consumer_count, sizeof(*received->consumers), compare);
     }

@@ -75,8 +75,8 @@ static bool fetch_overridden(struct api *api, const struct plan_step *step,
 {
     const struct api_request request = {.region = step->region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, step->expect)};
-    struct api_reply reply = {0};
-    struct overrides_review review;
+    API_REPLY(reply);
+    AUTO(overrides_review_end) struct overrides_review review = {0};
     bool is_silent =
         api_read(api_in_account(api, step->account_key), &request, &reply, NULL) == ST_OK &&
         reply.outcome == OUTCOME_UNKNOWN;
@@ -86,8 +86,6 @@ static bool fetch_overridden(struct api *api, const struct plan_step *step,
             (struct plan_overridden){keep(received, step->account), keep(received, step->expect),
                                      keep(received, review.obsolete.text)};
     }
-    overrides_review_end(&review);
-    api_reply_end(&reply);
     return !is_silent;
 }
 
@@ -112,7 +110,7 @@ void plan_fetch_copies(struct api *api, const struct plan *plan, struct plan_liv
     if (plan->stream_count == 0) {
         return;
     }
-    struct copy_scan *scans = calloc(plan->stream_count, sizeof(*scans));
+    AUTO_FREE struct copy_scan *scans = calloc(plan->stream_count, sizeof(*scans));
     received->copy_rows = calloc(plan->stream_count, sizeof(*received->copy_rows));
     received->copies.is_asked = true;
     received->copies.rows = received->copy_rows;
@@ -127,5 +125,4 @@ void plan_fetch_copies(struct api *api, const struct plan *plan, struct plan_liv
         }
         qsort(received->copy_rows, received->copies.count, sizeof(*received->copy_rows), compare);
     }
-    free(scans);
 }

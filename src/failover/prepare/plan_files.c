@@ -37,7 +37,6 @@ static enum fs_status read_file(const char *argument, struct file *file,
                                 struct plan_config_file *out, struct err *err)
 {
     struct err why = {.text = "out of memory"};
-    struct strbuf text;
     struct plan_config_parts *parts = &file->parts;
     const char *equals = access(argument, F_OK) == 0 ? NULL : strchr(argument, '=');
     const char *path = equals != NULL ? equals + 1 : argument;
@@ -48,10 +47,11 @@ static enum fs_status read_file(const char *argument, struct file *file,
     strbuf_init(&parts->raw, alloc_heap());
     strbuf_init(&parts->cluster, alloc_heap());
     strbuf_init(&parts->servers, alloc_heap());
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     enum fs_status status = text_file_read(path, FILE_WAIT, FILE_BYTES_MOST, &text, NULL, &why);
-    status = status == ST_OK ? plan_parse_config_file(text.text, text.length, parts, &why) : status;
-    strbuf_destroy(&text);
+    if (status == ST_OK) {
+        status = plan_parse_config_file(text.text, text.length, parts, &why);
+    }
     *out =
         (struct plan_config_file){.path = file->path,
                                   .account = file->account[0] != '\0' ? file->account : NULL,
@@ -161,8 +161,8 @@ enum fs_status plan_files_read(const struct options *options, struct plan_reques
     request->files = files->rows;
     request->file_count = files->count;
     request->options = files->options.text;
-    return status == ST_OK && files->options.has_failed ? err_set(err, ST_INVALID, "out of memory")
-                                                        : status;
+    TRY(status);
+    return files->options.has_failed ? err_set(err, ST_INVALID, "out of memory") : ST_OK;
 }
 
 void plan_files_free(struct plan_files *files)

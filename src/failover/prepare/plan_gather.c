@@ -52,11 +52,10 @@ static void gather(const struct model *model, const struct plan_sources *sources
         plan_fetch_moves(sources->api, request->verb, lock_region, &out->received);
         out->facts.moves = out->received.moves;
     }
-    struct plan *draft = plan_make(model, &out->facts, request, alloc_heap());
+    AUTO(plan_destroy_at) struct plan *draft = plan_make(model, &out->facts, request, alloc_heap());
     if (draft != NULL) {
         fetch_for_draft(draft, sources, out);
     }
-    plan_destroy(draft);
 }
 
 void plan_gather(const struct model *model, const struct plan_sources *sources,

@@ -8,11 +8,10 @@
 
 void plan_fetch_link(struct api *api, const struct plan *plan, struct plan_live_facts *received)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = plan->to, .subject = LEAF_RESULT_GET};
     if (strategy_is_across_domains(plan->strategy) && verb_has(plan->verb, VERB_LOSES_MESSAGES) &&
         api_read(api, &request, &reply, NULL) == ST_OK && reply.outcome == OUTCOME_OK) {
         received->link_result = ready_text(&received->texts, reply.body.text);
     }
-    api_reply_end(&reply);
 }

@@ -16,15 +16,14 @@
 
 static const char *query_meta(struct api *api, const char *region, struct plan_live_facts *received)
 {
-    struct api_reply reply = {0};
-    struct strbuf text;
+    API_REPLY(reply);
     const struct api_request request = {.region = region,
                                         .is_system = true,
                                         .subject = SYS_PING_JSZ,
                                         .body = "{\"leader_only\":true}",
                                         .wait_ns = WAIT_NS};
     const char *kept = NULL;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (api_read(api, &request, &reply, NULL) == ST_OK) {
         struct json_span meta = json_get(json_span_buf(&reply.body), "data.meta_cluster");
         if (json_has(meta, "replicas") || json_u64(meta, "cluster_size") == 1) {
@@ -32,17 +31,14 @@ static const char *query_meta(struct api *api, const char *region, struct plan_l
             kept = text.has_failed ? NULL : ready_text(&received->texts, text.text);
         }
     }
-    strbuf_destroy(&text);
-    api_reply_end(&reply);
     return kept;
 }
 
 const char *plan_query_names(struct api *api, const char *region, struct plan_live_facts *received)
 {
-    struct api_reply reply = {0};
-    struct strbuf text;
+    API_REPLY(reply);
     bool is_whole = true;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     struct json_out out = json_out(&text);
     json_open(&out, NULL, '[');
     for (uint64_t offset = 0, total = 1; is_whole && offset < total;) {
@@ -59,11 +55,7 @@ const char *plan_query_names(struct api *api, const char *region, struct plan_li
         offset += json_u64(page, "limit");
     }
     json_close(&out, ']');
-    const char *kept =
-        is_whole && !text.has_failed ? ready_text(&received->texts, text.text) : NULL;
-    strbuf_destroy(&text);
-    api_reply_end(&reply);
-    return kept;
+    return is_whole && !text.has_failed ? ready_text(&received->texts, text.text) : NULL;
 }
 
 void plan_fetch_membership(struct api *api, const struct plan *plan,

@@ -22,7 +22,7 @@ static bool copy_side(struct plan_live_facts *received, const struct move_side *
 
 static bool query_streams(struct api *api, struct plan_live_facts *received, size_t count)
 {
-    struct move_pair *pairs = calloc(count + 1, sizeof(*pairs));
+    AUTO_FREE struct move_pair *pairs = calloc(count + 1, sizeof(*pairs));
     bool is_whole = true;
     if (pairs == NULL) {
         return false;
@@ -44,21 +44,19 @@ static bool query_streams(struct api *api, struct plan_live_facts *received, siz
                    copy_side(received, &pairs[i].mirror_now, &move->mirror);
     }
     move_pairs_end(pairs, count);
-    free(pairs);
     return is_whole;
 }
 
 static enum fs_status take_records(struct api *api, struct json_span stored,
                                    struct plan_live_facts *received, struct err *err)
 {
-    struct strbuf record;
     size_t count = 0;
     for (struct json_list rows = json_list(stored, ""); json_list_object(&rows);) {
         count++;
     }
     received->move_rows = calloc(count + 1, sizeof(*received->move_rows));
     bool is_whole = received->move_rows != NULL;
-    strbuf_init(&record, alloc_heap());
+    TEXT_BUF(record);
     count = 0;
     for (struct json_list rows = json_list(stored, ""); is_whole && json_list_object(&rows);) {
         struct json_span text = json_get(rows.item, "move");
@@ -71,9 +69,8 @@ static enum fs_status take_records(struct api *api, struct json_span stored,
             count++;
         }
     }
-    strbuf_destroy(&record);
     if (!is_whole || !query_streams(api, received, count)) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     received->moves = (struct plan_moves){.rows = received->move_rows, .count = count};
     return ST_OK;
@@ -82,17 +79,17 @@ static enum fs_status take_records(struct api *api, struct json_span stored,
 void plan_fetch_moves(struct api *api, enum plan_verb verb, const char *lock_region,
                       struct plan_live_facts *received)
 {
-    struct strbuf stored;
     struct err err = {0};
     if (!verb_has(verb, VERB_CHANGES_ROLES | VERB_REPAIRS)) {
         return;
     }
-    strbuf_init(&stored, alloc_heap());
+    TEXT_BUF(stored);
     enum fs_status status = move_store_read(api, lock_region, &stored, &err);
-    status = status == ST_OK ? take_records(api, json_span_buf(&stored), received, &err) : status;
+    if (status == ST_OK) {
+        status = take_records(api, json_span_buf(&stored), received, &err);
+    }
     if (status != ST_OK) {
         const char *why = ready_text(&received->texts, err.text);
         received->moves.error = why != NULL ? why : "out of memory";
     }
-    strbuf_destroy(&stored);
 }

@@ -105,20 +105,17 @@ static void take_configs(struct rows *rows, const char *account, struct json_lis
     struct plan_live_facts *received = rows->received;
     while (json_list_object(list)) {
         char name[STREAM_NAME_BYTES];
-        struct strbuf raw, restored;
         const struct stream_info info = stream_info_of(list->item);
         if (info.cluster.has_leader || !json_get_text(info.config.name, "", name, sizeof(name))) {
             continue;
         }
         struct plan_origin *row = find_row(received, received->origin_count, account, name);
-        strbuf_init(&raw, alloc_heap());
-        strbuf_init(&restored, alloc_heap());
+        TEXT_BUF(raw);
+        TEXT_BUF(restored);
         struct json_span config = lifted_restore(info.config.raw, 0, &restored);
         if (row != NULL && plan_read_config(config.text, config.length, &raw, NULL) == ST_OK) {
             row->raw = ready_text(&received->texts, raw.text);
         }
-        strbuf_destroy(&restored);
-        strbuf_destroy(&raw);
     }
 }
 
@@ -126,7 +123,7 @@ static void take_configs(struct rows *rows, const char *account, struct json_lis
 static bool query_pages(struct api *api, const struct plan *plan, bool is_list, struct rows *rows,
                         const char *account)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_answered = true;
     for (uint64_t offset = 0, total = 1; is_answered && offset < total;) {
         const char *body = JSON_BODY(JSON_UINT("offset", offset));
@@ -139,7 +136,6 @@ static bool query_pages(struct api *api, const struct plan *plan, bool is_list, 
         total = limit > 0 ? json_u64(page, "total") : 0;
         offset += limit;
     }
-    api_reply_end(&reply);
     return is_answered;
 }
 
@@ -195,9 +191,8 @@ static int compare_configs(const void *a, const void *b)
  * config starts with its name, so this sorts by name. */
 static void join_sorted(struct listed_consumer *rows, size_t count, struct answer *answer)
 {
-    struct strbuf configs, times;
-    strbuf_init(&configs, alloc_heap());
-    strbuf_init(&times, alloc_heap());
+    TEXT_BUF(configs);
+    TEXT_BUF(times);
     qsort(rows, count, sizeof(*rows), compare_configs);
     strbuf_put_char(&configs, '[');
     strbuf_put_char(&times, '[');
@@ -210,15 +205,13 @@ static void join_sorted(struct listed_consumer *rows, size_t count, struct answe
     strbuf_put_char(&times, ']');
     answer->consumers = configs.has_failed ? NULL : strdup(configs.text);
     answer->created = times.has_failed ? NULL : strdup(times.text);
-    strbuf_destroy(&times);
-    strbuf_destroy(&configs);
 }
 
 /* Take the applications' consumers from a result of api_list_consumers(), unless any config is missing. */
 static void take_consumers(const struct strbuf *list, struct answer *answer)
 {
     size_t count = 0;
-    struct listed_consumer *rows =
+    AUTO_FREE struct listed_consumer *rows =
         calloc(list->length / strlen("{\"created\":0}") + 1, sizeof(*rows));
     bool is_whole = rows != NULL;
     struct json_list infos = json_list(json_span_buf(list), "");
@@ -227,12 +220,10 @@ static void take_consumers(const struct strbuf *list, struct answer *answer)
         is_whole = json_has(infos.item, "created");
         bool is_durable = consumer_outlives_client(config) && !consumer_is_of_mirror(config);
         if (is_whole && (is_durable || consumer_is_ephemeral(config))) {
-            struct strbuf raw;
-            strbuf_init(&raw, alloc_heap());
+            TEXT_BUF(raw);
             rows[count].created = json_get(infos.item, "created");
             is_whole = plan_read_config(config.text, config.length, &raw, NULL) == ST_OK &&
                        (rows[count++].config = strdup(raw.text)) != NULL;
-            strbuf_destroy(&raw);
         }
     }
     if (is_whole) {
@@ -241,39 +232,34 @@ static void take_consumers(const struct strbuf *list, struct answer *answer)
     for (size_t i = 0; i < count; i++) {
         free(rows[i].config);
     }
-    free(rows);
 }
 
 static bool query_consumers(struct api *api, const struct plan *plan, const struct plan_origin *row,
                             struct answer *answer)
 {
     const char *subject = JS_SUBJECT(JS_CONSUMER_NAMES, row->stream);
-    struct api_reply reply = {0};
-    struct strbuf list;
+    API_REPLY(reply);
     bool is_named = false;
     bool is_answered = query(api, plan, subject, NULL, NAMES_WAIT_NS, &reply);
-    strbuf_init(&list, alloc_heap());
+    TEXT_BUF(list);
     if (is_answered && json_u64(json_span_buf(&reply.body), "total") == 0) {
         answer->consumers = strdup("[]");
     } else if (is_answered && row->raw != NULL &&
                api_list_consumers(api, plan->to, row->stream, &list, &is_named, NULL) == ST_OK) {
         take_consumers(&list, answer);
     }
-    strbuf_destroy(&list);
-    api_reply_end(&reply);
     return is_answered;
 }
 
 static enum tri has_subject(struct api *api, const struct plan *plan, const char *stream,
                             const char *subject)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     enum tri has = plan_query_owners(api, plan, subject, &reply) ? TRI_NO : TRI_UNKNOWN;
     struct json_list names = json_list(json_span_buf(&reply.body), "streams");
     while (has == TRI_NO && json_list_string(&names)) {
         has = json_is_text(names.item, "", stream) ? TRI_YES : has;
     }
-    api_reply_end(&reply);
     return has;
 }
 

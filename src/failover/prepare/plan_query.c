@@ -62,30 +62,26 @@ static void take_names(struct plan_live_facts *received, const char *account, co
 bool plan_query_owners(struct api *api, const struct plan *plan, const char *subject,
                        struct api_reply *reply)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT("subject", subject));
     const struct api_request request = {.region = plan_gives_subjects_in(plan),
                                         .subject = JS_STREAM_NAMES,
                                         .body = body.text,
                                         .wait_ns = WAIT_NS};
-    bool is_reported = !body.has_failed && api_read(api, &request, reply, NULL) == ST_OK &&
-                       reply->outcome == OUTCOME_OK;
-    strbuf_destroy(&body);
-    return is_reported;
+    return !body.has_failed && api_read(api, &request, reply, NULL) == ST_OK &&
+           reply->outcome == OUTCOME_OK;
 }
 
 /* Returns false if the query failed. The caller then stops, as others would time out too. */
 static bool query_subject(struct api *api, const struct plan *plan, const char *account,
                           const char *subject, struct plan_live_facts *received)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_reported = plan_query_owners(api, plan, subject, &reply);
     if (is_reported) {
         take_names(received, account, subject, json_span_buf(&reply.body));
     }
     received->is_silent = received->is_silent || !is_reported;
-    api_reply_end(&reply);
     return is_reported;
 }
 
@@ -143,7 +139,7 @@ static void take_part(struct plan_live_facts *received, struct plan_live_facts *
 static void query_all_owners(struct api *api, const struct plan *plan,
                              struct plan_live_facts *received)
 {
-    struct owners_part *parts = calloc(plan->stream_count + 1, sizeof(*parts));
+    AUTO_FREE struct owners_part *parts = calloc(plan->stream_count + 1, sizeof(*parts));
     struct plan_each each = {.api = api, .plan = plan, .ask = query_part, .context = parts};
     size_t count = 0;
     if (parts == NULL) {
@@ -163,7 +159,6 @@ static void query_all_owners(struct api *api, const struct plan *plan,
             take_part(received, parts[i].received);
         }
     }
-    free(parts);
 }
 
 static void query_accounts(struct api *api, const char *region, struct plan_live_facts *received)

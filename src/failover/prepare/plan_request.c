@@ -80,15 +80,14 @@ static enum fs_status take_streams(const struct option_list *lists, struct name_
     if (out->names == NULL) {
         return err_set(err, ST_INVALID, "out of memory");
     }
-    enum fs_status status = ST_OK;
     char *copy = out->names;
-    for (size_t i = 0; i < lists->count && status == ST_OK; i++) {
+    for (size_t i = 0; i < lists->count; i++) {
         bytes = strlen(lists->rows[i]) + 1;
         memcpy(copy, lists->rows[i], bytes);
-        status = take_list(copy, lists->rows[i], list, err);
+        TRY(take_list(copy, lists->rows[i], list, err));
         copy += bytes;
     }
-    return status;
+    return ST_OK;
 }
 
 struct stream_priority plan_priority_of(const struct config *config)
@@ -152,19 +151,17 @@ enum fs_status plan_query_config(const struct options *options, const struct con
         return err_set(err, ST_INVALID, "--backup has no effect: kubernetes.steps has no restore");
     }
     asked->request.keeps_names = plan_wants_names(asked->request.verb, config, options);
-    enum fs_status status = take_region(config, options->from, err);
-    return status == ST_OK ? take_region(config, options->to, err) : status;
+    TRY(take_region(config, options->from, err));
+    return take_region(config, options->to, err);
 }
 
 static enum fs_status needs_verb(const struct options *options, struct err *err)
 {
-    struct strbuf verbs;
-    strbuf_init(&verbs, alloc_heap());
+    TEXT_BUF(verbs);
     for (unsigned verb = 0; verb < VERBS; verb++) {
         strbuf_printf(&verbs, "%s%s", verb > 0 ? ", " : "", name_of(&names_plan_verb, verb));
     }
     (void)err_set(err, ST_INVALID, "%s needs one verb: %s or return", options->command, verbs.text);
-    strbuf_destroy(&verbs);
     return ST_INVALID;
 }
 
@@ -219,7 +216,9 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
         return needs_verb(options, err);
     }
     enum fs_status status = parse_name("verb", options->operands[0], &names_plan_verb, &verb, err);
-    status = status == ST_OK ? take_kube(options, verb, out, err) : status;
+    if (status == ST_OK) {
+        status = take_kube(options, verb, out, err);
+    }
     if (status == ST_OK && options->operand_count > 1 && !verb_has(verb, VERB_ONLY_KUBERNETES)) {
         status = verb_has(verb, VERB_ONLY_DNS | VERB_NAMES_SERVER) ? take_records(options, out, err)
                                                                    : needs_verb(options, err);
@@ -249,7 +248,8 @@ enum fs_status plan_ask(const struct options *options, struct plan_asked *out, s
     for (size_t i = 0; i < options->waive.count; i++) {
         out->waivers[i].id = options->waive.rows[i];
     }
-    return status == ST_OK ? plan_files_read(options, &out->request, &out->files, err) : status;
+    TRY(status);
+    return plan_files_read(options, &out->request, &out->files, err);
 }
 
 int64_t plan_look_ns(const struct options *options)

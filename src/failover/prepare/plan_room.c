@@ -19,10 +19,8 @@
 
 static const char *keep_text(struct plan_live_facts *received, struct json_span value)
 {
-    char *copy = value.length > 0 ? strndup(value.text, value.length) : NULL;
-    const char *kept = copy != NULL ? ready_text(&received->texts, copy) : NULL;
-    free(copy);
-    return kept;
+    AUTO_FREE char *copy = value.length > 0 ? strndup(value.text, value.length) : NULL;
+    return copy != NULL ? ready_text(&received->texts, copy) : NULL;
 }
 
 static void add_store(struct plan_live_facts *received, struct json_span answer)
@@ -46,10 +44,9 @@ static void add_store(struct plan_live_facts *received, struct json_span answer)
 static void gather(struct api *api, const char *region, const char *cluster, int64_t wait_ns,
                    size_t reply_count, struct plan_live_facts *received)
 {
-    struct api_reply reply = {0};
-    struct strbuf body;
+    API_REPLY(reply);
 
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out filter = json_out_object(&body);
     json_text_if_any(&filter, "cluster", cluster);
     json_close(&filter, '}');
@@ -70,9 +67,6 @@ static void gather(struct api *api, const char *region, const char *cluster, int
             add_store(received, answer);
         }
     }
-
-    api_reply_end(&reply);
-    strbuf_destroy(&body);
 }
 
 static void query_server_capacity(struct api *api, const char *region, const char *cluster,
@@ -93,7 +87,7 @@ static void query_server_capacity(struct api *api, const char *region, const cha
 static void query_account_usage(struct api *api, const char *region,
                                 const struct plan_stream *stream, struct plan_live_facts *received)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = region, .subject = JS_ACCOUNT_INFO};
     if (api_read(api_in_account(api, stream->account_key), &request, &reply, NULL) == ST_OK &&
         reply.outcome == OUTCOME_OK) {
@@ -103,7 +97,6 @@ static void query_account_usage(struct api *api, const char *region,
             received->usages[received->room.usage_count++] = row;
         }
     }
-    api_reply_end(&reply);
 }
 
 /* The streams of an account need not be adjacent: failover.priority moves some to the front. */

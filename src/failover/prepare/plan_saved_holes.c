@@ -11,11 +11,10 @@
 #include "farshore/core/formats/saved_holes.h"
 #include "farshore/failover/plan_query.h"
 
-static bool take_stored(void *context, const char *old, size_t old_bytes, struct strbuf *out)
+static bool take_stored(void *context, const char *old, size_t old_bytes, struct strbuf *)
 {
     struct plan_live_facts *received = context;
     size_t count = 0;
-    (void)out;
     received->holes_text = strndup(old, old_bytes);
     struct json_span stored = json_span_text(received->holes_text);
     for (struct json_list list = json_list(stored, HOLES_SAMPLES); json_list_object(&list);) {

@@ -65,7 +65,9 @@ static enum fs_status export_all(struct api *api, const struct plan *plan, FILE 
         uint64_t count = 0;
         if (step->kind == DO_COPY) {
             enum fs_status exported = tail_export(api, step, put_line, file, &count, err);
-            status = exported != ST_OK ? exported : status;
+            if (exported != ST_OK) {
+                status = exported;
+            }
             printf("%s: %" PRIu64 " %s missing from %s%s\n", tail_name(step), count,
                    count == 1 ? "message that is" : "messages that are", step->expect,
                    exported == ST_OK ? "" : " (incomplete)");
@@ -96,16 +98,13 @@ enum fs_status plan_tails_export(struct api *api, const struct plan *plan, const
 {
     struct file_draft draft = {.fd = -1};
     struct stat info;
-    enum fs_status status = open_partial(&draft, path, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(open_partial(&draft, path, err));
     FILE *file = fdopen(draft.fd, "w");
     if (file == NULL) {
         file_draft_discard(&draft);
         return err_set_errno(err, ST_IO, errno, "%s", path);
     }
-    status = export_all(api, plan, file, err);
+    enum fs_status status = export_all(api, plan, file, err);
     bool is_kept = fflush(file) == 0 && fsync(draft.fd) == 0;
     is_kept = fclose(file) == 0 && is_kept;
     draft.fd = -1;

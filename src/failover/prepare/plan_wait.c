@@ -114,8 +114,7 @@ static void put_denied(void *context, const struct step_need *need)
 static void put_offline_command(const struct options *options, const struct plan *plan,
                                 struct strbuf *out)
 {
-    struct strbuf phrase;
-    strbuf_init(&phrase, alloc_heap());
+    TEXT_BUF(phrase);
     plan_phrase(plan, NULL, 0, &phrase);
     strbuf_put(out, "farshore run offline --from ");
     strbuf_put_shell(out, plan->from);
@@ -128,7 +127,6 @@ static void put_offline_command(const struct options *options, const struct plan
     }
     strbuf_put(out, " --reason TEXT --confirm ");
     strbuf_put_shell(out, phrase.text);
-    strbuf_destroy(&phrase);
 }
 
 /* Append the command that ends the wait for the configs, or why there is none. */
@@ -137,9 +135,9 @@ static void offer_offline(const struct plan_wait *wait, const struct model *mode
 {
     const struct plan_request request = {
         .verb = VERB_OFFLINE, .from = wait->plan->from, .to = wait->plan->to};
-    struct plan *plan = plan_make(model, &(struct plan_facts){0}, &request, alloc_heap());
-    struct strbuf denied;
-    strbuf_init(&denied, alloc_heap());
+    AUTO(plan_destroy_at) struct plan *plan =
+        plan_make(model, &(struct plan_facts){0}, &request, alloc_heap());
+    TEXT_BUF(denied);
     const struct need_search search = {.logins = wait->permissions.rows,
                                        .login_count = wait->permissions.count,
                                        .lock_region = lock_region_of(wait),
@@ -159,16 +157,13 @@ static void offer_offline(const struct plan_wait *wait, const struct model *mode
             put_offline_command(wait->options, plan, out);
         }
     }
-    strbuf_destroy(&denied);
-    plan_destroy(plan);
 }
 
 static void write_news(struct plan_wait *wait, const struct model *model,
                        const struct plan_pending *pending, unsigned reasons, int64_t waited_ns)
 {
     char time[DURATION_TEXT_BYTES];
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     const char *from = wait->plan->from;
     if ((reasons & FOR_HOLD) != 0 && verb_has(wait->request->verb, VERB_EVACUATES)) {
         print_seconds(time, pending->hold_left_ns);
@@ -214,7 +209,6 @@ static void write_news(struct plan_wait *wait, const struct model *model,
         offer_offline(wait, model, &text);
     }
     (void)snprintf(wait->news, sizeof(wait->news), "%s", text.text);
-    strbuf_destroy(&text);
 }
 
 bool plan_wait_is_state_partial(struct session *session)
@@ -367,10 +361,8 @@ static void *poll_entry(void *context)
     return NULL;
 }
 
-static void on_polled(struct ev_loop *loop, ev_async *done, int events)
+static void on_polled(struct ev_loop *loop, ev_async *, int)
 {
-    (void)done;
-    (void)events;
     ev_break(loop, EVBREAK_ALL);
 }
 

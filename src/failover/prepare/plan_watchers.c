@@ -191,7 +191,7 @@ static struct json_span await_page(struct watcher_query *query, const char *serv
 
 static void take_listing(struct watcher_query *query, const char *server)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct json_span page = await_page(query, server, 0, find_page(query, server), &reply);
     take_page(query, server, page);
     for (uint64_t skip = 0; json_u64(page, "next") > skip;) {
@@ -199,7 +199,6 @@ static void take_listing(struct watcher_query *query, const char *server)
         page = await_page(query, server, skip, request_page(query, server, skip, &reply), &reply);
         take_page(query, server, page);
     }
-    api_reply_end(&reply);
 }
 
 /* By name, so that the plan's hash does not depend on the order of the replies. */

@@ -148,10 +148,12 @@ static enum fs_status watch(struct watcher *watcher, struct api *api, struct err
                                           .operator_ = OPERATOR,
                                           .host = watcher->host,
                                           .run = "keeper"};
-    struct permit *permit = NULL;
+    AUTO(permit_free_at) struct permit *permit = NULL;
     struct lock *lock = NULL;
     enum fs_status status = permit_make(&permit, &grounds, err);
-    status = status == ST_OK ? lock_follow(&lock, &followed, 0, err) : status;
+    if (status == ST_OK) {
+        status = lock_follow(&lock, &followed, 0, err);
+    }
     const struct api_right right = {.permit = permit, .lock = lock};
     const struct domain_keeper_options keeper = {.api = api,
                                                  .right = &right,
@@ -161,9 +163,10 @@ static enum fs_status watch(struct watcher *watcher, struct api *api, struct err
                                                  .report = print_line,
                                                  .open_journal = open_journal,
                                                  .context = watcher};
-    status = status == ST_OK ? domain_keeper_stay(&keeper, err) : status;
+    if (status == ST_OK) {
+        status = domain_keeper_stay(&keeper, err);
+    }
     lock_give(lock);
-    permit_free(permit);
     return status;
 }
 
@@ -176,7 +179,9 @@ enum fs_status domain_watcher_run(const struct domain_watcher_options *options, 
     while (watcher.next.link != NULL) {
         watcher.now = watcher.next;
         watcher.next = (struct connections){0};
-        status = status == ST_OK ? watch(&watcher, operator_api(watcher.now.link), err) : status;
+        if (status == ST_OK) {
+            status = watch(&watcher, operator_api(watcher.now.link), err);
+        }
         operator_close(watcher.now.link);
         config_files_free(watcher.now.reloaded);
     }

@@ -182,12 +182,9 @@ static bool call(struct kube_watchdog *dog, const char *region, const struct str
 
 static bool read_object(struct kube_watchdog *dog, const char *region, const struct kube_step *step)
 {
-    struct strbuf path;
-    strbuf_init(&path, alloc_heap());
+    TEXT_BUF(path);
     kube_step_put_path(step, &path);
-    bool is_read = call(dog, region, &path, NULL);
-    strbuf_destroy(&path);
-    return is_read;
+    return call(dog, region, &path, NULL);
 }
 
 static void send_patch(struct kube_watchdog *dog, const char *region, const struct strbuf *path,
@@ -252,9 +249,8 @@ static void reach_goal(struct kube_watchdog *dog, const char *region, const stru
         report_error(dog, region, goal.text);
         return;
     }
-    struct strbuf path, body;
-    strbuf_init(&path, alloc_heap());
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(path);
+    TEXT_BUF(body);
     (void)kube_goal_put_request(step, &goal, NULL, NULL, &path, &body);
     (void)snprintf(line, sizeof(line), "%.64s: %s %s/%s/%.100s, because %.200s", region,
                    step->kind == DO_KUBE_FREEZE  ? "pausing"
@@ -265,8 +261,6 @@ static void reach_goal(struct kube_watchdog *dog, const char *region, const stru
     if (!body.has_failed) {
         send_patch(dog, region, &path, body.text);
     }
-    strbuf_destroy(&path);
-    strbuf_destroy(&body);
 }
 
 /* ---- pausing ---- */

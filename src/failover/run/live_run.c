@@ -49,9 +49,8 @@ void live_run_on_loop(struct live_run *live, void (*question)(struct live_run *l
     pthread_cond_destroy(&own.answered);
 }
 
-static void copy_model(struct live_run *live, void *context)
+static void copy_model(struct live_run *live, void *)
 {
-    (void)context;
     live->model_copy = model_copy(session_model(live->order.session), alloc_heap());
     live->is_copy_partial = plan_wait_is_state_partial(live->order.session);
 }
@@ -98,30 +97,26 @@ static void *run_thread_main(void *context)
 {
     struct live_run *live = context;
     live_run_work(live);
-    pthread_mutex_lock(&live->mutex);
+    LOCK_SCOPE(&live->mutex);
     live->has_ended = true;
     pthread_cond_broadcast(&live->moved);
     ev_async_send(live->order.loop, &live->mail);
-    pthread_mutex_unlock(&live->mutex);
     return NULL;
 }
 
 static void advise_on_left_behind(struct live_run *live)
 {
-    struct strbuf text;
     if (live->plan == NULL || live->report.result != RESULT_DONE || live->remedy[0] != '\0') {
         return;
     }
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     plan_describe_left_behind(live->plan, session_model(live->order.session), &text);
     text_copy(live->remedy, sizeof(live->remedy), text.text);
-    strbuf_destroy(&text);
 }
 
-static void on_mail(struct ev_loop *loop, ev_async *mail, int events)
+static void on_mail(struct ev_loop *loop, ev_async *mail, int)
 {
     struct live_run *live = mail->data;
-    (void)events;
     pthread_mutex_lock(&live->mutex);
     run_queued_calls(live);
     bool has_ended = live->has_ended;
@@ -160,7 +155,7 @@ enum fs_status live_run_begin(struct live_run **out, const struct live_run_order
     struct live_run *live = calloc(1, sizeof(*live));
     *out = NULL;
     if (live == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     live->order = *order;
     live->received.listener = (struct plan_listener){on_query_wait, live, &live->is_stopping};
@@ -185,21 +180,18 @@ enum fs_status live_run_begin(struct live_run **out, const struct live_run_order
 
 void live_run_proceed(struct live_run *live)
 {
-    pthread_mutex_lock(&live->mutex);
+    LOCK_SCOPE(&live->mutex);
     live->order.is_early = false;
     pthread_cond_broadcast(&live->moved);
-    pthread_mutex_unlock(&live->mutex);
 }
 
 bool live_run_await_session(struct live_run *live)
 {
-    pthread_mutex_lock(&live->mutex);
+    LOCK_SCOPE(&live->mutex);
     while (live->order.is_early && !atomic_load(&live->is_stopping)) {
         pthread_cond_wait(&live->moved, &live->mutex);
     }
-    bool is_ready = !live->order.is_early;
-    pthread_mutex_unlock(&live->mutex);
-    return is_ready;
+    return !live->order.is_early;
 }
 
 void live_run_stop(struct live_run *live)

@@ -61,8 +61,8 @@ enum fs_status live_run_check_decisions(const struct journal_state *logged,
                                         const struct options *options, struct err *err)
 {
     const struct option_list *again = &options->run_again, *done = &options->take_as_done;
-    enum fs_status status = check_names(logged, "--run-again", again, done, err);
-    return status == ST_OK ? check_names(logged, "--take-as-done", done, again, err) : status;
+    TRY(check_names(logged, "--run-again", again, done, err));
+    return check_names(logged, "--take-as-done", done, again, err);
 }
 
 static enum custom_decision decision_of(void *context, const struct plan_step *step)

@@ -310,13 +310,11 @@ static void warn_copy_failed(struct live_run *live, const char *why)
 
 static void share(struct live_run *live, const struct evt_run *end)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     run_value_print(session_model(live->order.session), live->host, end, &text);
     if (!text.has_failed && text.length > 0) {
         run_copy_state(live->copy, text.text);
     }
-    strbuf_destroy(&text);
 }
 
 void live_run_share_begin(struct live_run *live, const struct permit *permit, struct lock *lock,
@@ -332,20 +330,16 @@ void live_run_share_begin(struct live_run *live, const struct permit *permit, st
     (void)run_copy_begin(&live->copy, &options, NULL);
 }
 
-static void on_share_pause(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_share_pause(struct ev_loop *, ev_timer *timer, int)
 {
     struct live_run *live = timer->data;
-    (void)loop;
-    (void)events;
     if (live->is_share_due) {
         live_run_share(live);
     }
 }
 
-static void on_share_again(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_share_again(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     share(timer->data, NULL);
 }
 
@@ -370,9 +364,8 @@ void live_run_share(struct live_run *live)
     ev_timer_start(live->order.loop, &live->share_again);
 }
 
-static void share_end(struct live_run *live, void *context)
+static void share_end(struct live_run *live, void *)
 {
-    (void)context;
     ev_timer_stop(live->order.loop, &live->share_pause);
     ev_timer_stop(live->order.loop, &live->share_again);
     share(live, &(struct evt_run){.state = live_run_state_of(live),

@@ -69,13 +69,11 @@ static void set_remedy(struct live_run *live, const struct guard_ctx *guard_ctx,
         text_copy(live->remedy, sizeof(live->remedy),
                   "Open the form again, and review the new reason.");
     } else {
-        struct strbuf id;
-        strbuf_init(&id, alloc_heap());
+        TEXT_BUF(id);
         strbuf_put_shell(&id, row->id);
         (void)snprintf(live->remedy, sizeof(live->remedy),
                        "Remove the cause, or accept the new reason by giving --waive %.160s again.",
                        id.text);
-        strbuf_destroy(&id);
     }
 }
 
@@ -125,9 +123,8 @@ static void report_obstacle(struct live_run *live, struct guard_ctx *guard_ctx,
 }
 
 /* Only the loop may read the recorder's state. */
-static void take_recorder(struct live_run *live, void *context)
+static void take_recorder(struct live_run *live, void *)
 {
-    (void)context;
     bool is_kept =
         session_keeps_record(live->order.session, live->unrecorded, sizeof(live->unrecorded));
     live->facts.journal.is_recorded = is_kept ? TRI_YES : TRI_NO;
@@ -165,13 +162,11 @@ static void evaluate_canary(const struct model *model, const struct plan_facts *
                             struct guard_report *report)
 {
     struct plan_facts confirmed = *facts;
-    struct strbuf phrase;
-    strbuf_init(&phrase, alloc);
+    TEXT_BUF_IN(phrase, alloc);
     plan_phrase(plan, facts->waivers, facts->waiver_count, &phrase);
     confirmed.typed = phrase.text;
     confirmed.last_run.to = NULL;
     guard_evaluate(model, &confirmed, plan, step, alloc, report);
-    strbuf_destroy(&phrase);
 }
 
 static void evaluate_plan(struct live_run *live, void *context)
@@ -280,9 +275,8 @@ static void fetch_plan_facts(struct live_run *live)
     live->received.kube = plan_kube_finish(kube);
 }
 
-static void publish_successors(struct live_run *live, void *context)
+static void publish_successors(struct live_run *live, void *)
 {
-    (void)context;
     plan_past_publish_successors(&live->here.past, session_bus(live->order.session));
 }
 
@@ -313,7 +307,8 @@ static enum fs_status wait_for_facts(struct live_run *live, struct err *err)
         status = err_set(err, ST_REFUSED, "the run was interrupted while it waited");
     }
     plan_wait_end(&wait);
-    return status == ST_OK ? plan_wait_result(&wait, err) : status;
+    TRY(status);
+    return plan_wait_result(&wait, err);
 }
 
 struct samples_query {
@@ -390,8 +385,8 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
         build_plan(live, false);
         (void)await_samples(live);
     }
-    enum fs_status status = live_run_on_copy(live, evaluate_plan, &guard_ctx, err);
-    return status == ST_OK ? guard_ctx.status : status;
+    TRY(live_run_on_copy(live, evaluate_plan, &guard_ctx, err));
+    return guard_ctx.status;
 }
 
 /* ---- before each step ---- */
@@ -469,14 +464,14 @@ static void read_usage_once(struct live_run *live, size_t step)
 {
     pthread_mutex_lock(&live->usage_mutex);
     if (!live->has_checked_usage && step > plan_find_step(&live->judged, "rescue")) {
-        struct plan_live_facts received = {.lock_region = live->lock_region};
+        AUTO(plan_live_facts_end) struct plan_live_facts received = {.lock_region =
+                                                                         live->lock_region};
         ready_facts_begin(&received.texts, alloc_heap());
         plan_fetch_usage_after_rescue(live->api, live->plan, &live->received, &received);
         if (received.is_after_rescue) {
             live_run_on_loop(live, evaluate_usage,
                              &(struct guard_ctx){.step = step, .received = &received});
         }
-        plan_live_facts_end(&received);
     }
     live->has_checked_usage = true;
     pthread_mutex_unlock(&live->usage_mutex);
@@ -520,7 +515,7 @@ static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx
     bool needs_owners = !step->is_read && (guard_needs_owners(&live->judged, guard_ctx->step) ||
                                            live->logged != NULL);
     const struct plan_stream *stream = needs_owners ? plan_find_stream_of(live->plan, step) : NULL;
-    struct plan_live_facts received = {.lock_region = live->lock_region};
+    AUTO(plan_live_facts_end) struct plan_live_facts received = {.lock_region = live->lock_region};
     /* Any replica can answer, and a follower learns of our lock write only with the next heartbeat. */
     struct wait wait = wait_begin_stoppable(WAIT_STALE_READ, &live->is_stopping);
     do {
@@ -532,7 +527,6 @@ static enum fs_status fetch_and_evaluate(struct live_run *live, struct guard_ctx
         check_usage(live, guard_ctx);
     }
     guard_ctx->received = NULL;
-    plan_live_facts_end(&received);
     return guard_ctx->status;
 }
 

@@ -61,7 +61,7 @@ enum fs_status live_run_open_clusters(struct live_run *live, struct err *err)
         .timeout_ns = config->kubernetes.timeout_ns,
         .is_left_out = live->order.options->without_kubernetes};
     if (out->clusters == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     for (size_t i = 0; !out->is_left_out && (row = config_kube_cluster_at(config, i)) != NULL;
          i++) {
@@ -76,7 +76,7 @@ enum fs_status live_run_open_clusters(struct live_run *live, struct err *err)
 
 void live_run_start_kube_watchdog(struct live_run *live, const char *journal_path)
 {
-    struct journal_state *logged = NULL;
+    AUTO(journal_state_free_at) struct journal_state *logged = NULL;
     if (config_kube_is_used(live->order.config) &&
         journal_read(journal_path, &logged, NULL) == ST_OK &&
         kube_watchdog_is_needed(live->order.config, logged)) {
@@ -89,7 +89,6 @@ void live_run_start_kube_watchdog(struct live_run *live, const char *journal_pat
                                    : "NO KUBERNETES WATCHDOG: run `farshore keep ",
                        has_started ? "" : id, has_started ? "" : "`");
     }
-    journal_state_free(logged);
 }
 
 void live_run_close_clusters(struct live_run *live)

@@ -26,12 +26,11 @@ static void find_dead(struct live_run *live, void *context)
 static void check_phrase(struct live_run *live, void *context)
 {
     struct release *release = context;
-    struct plan *draft =
+    AUTO(plan_destroy_at) struct plan *draft =
         plan_make(live_run_model(live), &live->facts, &live->order.asked->request, alloc_heap());
     release->is_confirmed =
         draft != NULL &&
         dead_connections_are_confirmed(&release->dead, draft, live->order.options->confirm);
-    plan_destroy(draft);
 }
 
 /* A resumed run was confirmed when it began. */

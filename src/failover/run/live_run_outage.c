@@ -40,12 +40,11 @@ static bool needs_old_region(const struct live_run *live)
     return is_needed;
 }
 
-static void on_check(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_check(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct live_run *live = timer->data;
     struct live_run_outage *outage = &live->outage;
     const char *const regions[] = {live->plan->to, live->plan->from};
-    (void)events;
     for (size_t i = 0; i < 2; i++) {
         enum verdict verdict = live_run_verdict_of(live, regions[i]);
         outage->was_up[i] |= verdict == VERDICT_OK || verdict == VERDICT_DEGRADED;
@@ -58,10 +57,9 @@ static void on_check(struct ev_loop *loop, ev_timer *timer, int events)
     }
 }
 
-static void start_watching(struct live_run *live, void *context)
+static void start_watching(struct live_run *live, void *)
 {
     struct live_run_outage *outage = &live->outage;
-    (void)context;
     outage->is_done = calloc(live->judged.step_count + 1, sizeof(*outage->is_done));
     if (outage->is_done == NULL) {
         return;
@@ -89,9 +87,8 @@ void live_run_outage_note(struct live_run *live, const struct run_news *news)
     }
 }
 
-static void stop_watching(struct live_run *live, void *context)
+static void stop_watching(struct live_run *live, void *)
 {
-    (void)context;
     ev_timer_stop(live->order.loop, &live->outage.timer);
     free(live->outage.is_done);
     live->outage.is_done = NULL;

@@ -13,6 +13,7 @@
 #include "farshore/actions/own_spread.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "live_run_impl.h"
 
 #define CREATE_NS (15 * NS_PER_S)
@@ -111,7 +112,7 @@ void live_run_own_prepare(struct live_run *live, size_t step)
 {
     static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER; /* the other steps wait for it */
     struct live_run_own *own = &live->own;
-    pthread_mutex_lock(&mutex);
+    LOCK_SCOPE(&mutex);
     if (own->awaits_rescue && step > plan_find_step(&live->judged, "rescue")) {
         own->awaits_rescue = false;
         lock_note_rescue(own->lock);
@@ -124,7 +125,6 @@ void live_run_own_prepare(struct live_run *live, size_t step)
         own->is_restore_due = false;
         restore(live);
     }
-    pthread_mutex_unlock(&mutex);
 }
 
 void live_run_own_end(struct live_run *live)

@@ -72,17 +72,16 @@ enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
     char path[PATH_BYTES];
     struct journal *journal = NULL;
     *out = NULL;
-    enum fs_status status = path_of(run, path, sizeof(path))
-                                ? journal_read(path, out, err)
-                                : err_set(err, ST_NOT_FOUND, "there is no run %s", run);
-    if (status != ST_OK) {
-        return status;
+    if (!path_of(run, path, sizeof(path))) {
+        return err_set(err, ST_NOT_FOUND, "there is no run %s", run);
     }
+    TRY(journal_read(path, out, err));
     const struct journal_head head = {
         .operator_ = who->operator_, .host = who->host, .reason = "given up"};
-    status = journal_resume(&journal, path, &head, err);
-    status = status == ST_OK ? journal_end(journal, false, "given up by its operator", NULL, err)
-                             : status;
+    enum fs_status status = journal_resume(&journal, path, &head, err);
+    if (status == ST_OK) {
+        status = journal_end(journal, false, "given up by its operator", NULL, err);
+    }
     journal_close(journal);
     if (status != ST_OK) {
         journal_state_free(*out);
@@ -94,7 +93,7 @@ enum fs_status live_run_give_up(const char *run, const struct journal_head *who,
 enum fs_status live_run_fetch(const struct config *config, const char *run, struct err *err)
 {
     char path[PATH_BYTES];
-    struct operator_link *link = NULL;
+    AUTO(operator_close_at) struct operator_link *link = NULL;
     struct err why = {0};
     if (!path_of(run, path, sizeof(path)) || access(path, F_OK) == 0) {
         return ST_OK;
@@ -109,7 +108,6 @@ enum fs_status live_run_fetch(const struct config *config, const char *run, stru
             status = run_fetch_journal(&source, &why);
         } while (status == ST_TIMEOUT && wait_retry(&wait));
     }
-    operator_close(link);
     return status == ST_OK
                ? ST_OK
                : err_set(err, status,
@@ -122,7 +120,7 @@ enum fs_status live_run_fetch(const struct config *config, const char *run, stru
 static bool list_without_steps(const struct live_run *live, struct strbuf *out)
 {
     const struct plan *plan = live->plan;
-    bool *has_steps = calloc(plan->stream_count + 1, sizeof(*has_steps));
+    AUTO_FREE bool *has_steps = calloc(plan->stream_count + 1, sizeof(*has_steps));
     bool has_cutover = false;
     if (has_steps == NULL) {
         return false;
@@ -139,7 +137,6 @@ static bool list_without_steps(const struct live_run *live, struct strbuf *out)
             stream_ref_put(out, plan->streams[i].origin);
         }
     }
-    free(has_steps);
     return out->length == 0 || has_cutover; /* a run of chosen streams must not grow a DNS flip */
 }
 
@@ -162,7 +159,7 @@ enum fs_status live_run_update_journal(struct live_run *live, const struct permi
 {
     char path[PATH_BYTES];
     const struct run_source source = {live->api, live->lock_region, live->run, path};
-    struct journal_state *logged = NULL;
+    AUTO(journal_state_free_at) struct journal_state *logged = NULL;
     if (!path_of(live->run, path, sizeof(path))) {
         return ST_OK;
     }
@@ -173,11 +170,9 @@ enum fs_status live_run_update_journal(struct live_run *live, const struct permi
     }
     if (has_ended && live->order.logged->state == RUN_UNFINISHED) {
         bool is_done = logged->state == RUN_DONE;
-        journal_state_free(logged);
         return err_set(err, ST_END, "the run was %s on another machine",
                        is_done ? "finished" : "given up");
     }
-    journal_state_free(logged);
     /* If the servers' copy is unavailable, use the local journal; live_run_settle() corrects it. */
     return status == ST_IO || status == ST_NO_MEMORY ? status : ST_OK;
 }

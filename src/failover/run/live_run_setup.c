@@ -39,20 +39,15 @@ static enum fs_status write_cluster(struct live_run *live, const struct plan_ste
                                     const char *region, struct journal *journal, struct err *err)
 {
     char json[PAST_CLUSTER_BYTES + 2];
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = region, .subject = JS_SUBJECT(JS_STREAM_INFO, own_stream_table[OWN_LOCK].stream)};
     bool is_known =
         api_read(live->api, &request, &reply, NULL) == ST_OK && reply.outcome == OUTCOME_OK;
     const struct stream_info info = stream_info_of(json_span_buf(&reply.body));
-    enum fs_status status =
-        is_known && info.has_created
-            ? ST_OK
-            : err_set(err, ST_TIMEOUT, "setup: cannot read the new lock bucket: %.300s; try again",
-                      reply.text);
-    api_reply_end(&reply);
-    if (status != ST_OK) {
-        return status;
+    if (!is_known || !info.has_created) {
+        return err_set(err, ST_TIMEOUT, "setup: cannot read the new lock bucket: %.300s; try again",
+                       reply.text);
     }
     (void)time_print_iso(live->here.cluster, info.created_ns);
     (void)snprintf(json, sizeof(json), "\"%s\"", live->here.cluster);
@@ -65,8 +60,7 @@ static enum fs_status write_intent(const struct own_streams_options *options,
                                    const struct plan_step *step, struct journal *journal,
                                    uint64_t *number, struct err *err)
 {
-    struct strbuf configs;
-    strbuf_init(&configs, alloc_heap());
+    TEXT_BUF(configs);
     for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
         strbuf_put_char(&configs, which == 0 ? '[' : ',');
         own_stream_config(which, own_streams_cluster(options), options->servers, 0, &configs);
@@ -76,10 +70,8 @@ static enum fs_status write_intent(const struct own_streams_options *options,
                                            .region = options->region,
                                            .subject = JS_STREAM_CREATE "*",
                                            .body = configs.text};
-    enum fs_status status = configs.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                               : journal_intent(journal, &intent, number, err);
-    strbuf_destroy(&configs);
-    return status;
+    TRY(strbuf_check(&configs, err));
+    return journal_intent(journal, &intent, number, err);
 }
 
 /* ST_OK if the region has the lock bucket afterwards. */
@@ -92,12 +84,9 @@ static enum fs_status create_in(struct live_run *live, const char *region,
     struct own_streams_options options = {.api = live->api, .region = region};
     uint64_t number = 0;
     live_run_on_loop(live, live_run_count_servers, &options);
-    enum fs_status status = write_intent(&options, step, journal, &number, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(write_intent(&options, step, journal, &number, err));
     int64_t begin_ns = clock_mono_ns();
-    status = own_streams_create(&options, permit, reports, err);
+    enum fs_status status = own_streams_create(&options, permit, reports, err);
     for (enum own_stream which = 0; which < OWN_STREAM_COUNT; which++) {
         live->has_created = live->has_created || reports[which].state == OWN_CREATED;
     }
@@ -131,14 +120,14 @@ enum fs_status live_run_setup(struct live_run *live, const struct permit *permit
         }
         status = status == ST_OK ? ST_OK : own;
     }
-    return status == ST_OK ? write_cluster(live, step, home, journal, err) : status;
+    TRY(status);
+    return write_cluster(live, step, home, journal, err);
 }
 
 void live_run_note_lock_gaps(struct live_run *live, struct lock *lock, struct journal *journal)
 {
-    struct strbuf gaps, json;
-    strbuf_init(&gaps, alloc_heap());
-    strbuf_init(&json, alloc_heap());
+    TEXT_BUF(gaps);
+    TEXT_BUF(json);
     lock_describe_gaps(lock, &gaps);
     strbuf_put_json(&json, gaps.text);
     if (gaps.length > 0 && journal == NULL) {
@@ -148,8 +137,6 @@ void live_run_note_lock_gaps(struct live_run *live, struct lock *lock, struct jo
     } else if (gaps.length > 0 && !json.has_failed) {
         (void)journal_value(journal, "lock", "lacking", json.text, NULL);
     }
-    strbuf_destroy(&gaps);
-    strbuf_destroy(&json);
 }
 
 bool live_run_acknowledges_split(const struct live_run *live)

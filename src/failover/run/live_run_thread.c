@@ -90,9 +90,8 @@ static enum fs_status make_permit(const struct live_run *live, struct permit **o
         grounds.typed = options->confirm;
     }
     grounds.sentence = sentence->text;
-    return sentence->has_failed         ? err_set(err, ST_NO_MEMORY, "out of memory")
-           : live->order.canary != NULL ? ST_OK
-                                        : permit_make(out, &grounds, err);
+    TRY(strbuf_check(sentence, err));
+    return live->order.canary != NULL ? ST_OK : permit_make(out, &grounds, err);
 }
 
 /* A resumed run plans only what is left, so it takes the outcome of its first plan from the journal. */
@@ -148,14 +147,11 @@ static enum fs_status write_head(const struct live_run *live, const char *senten
 static enum fs_status open_journal(const struct live_run *live, const char *sentence,
                                    struct journal **out, struct err *err)
 {
-    struct strbuf accepted;
-    strbuf_init(&accepted, alloc_heap());
+    TEXT_BUF(accepted);
     guard_accepted_print(&live->accepted, &accepted);
-    enum fs_status status = accepted.has_failed || live->risks.has_failed
-                                ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                : write_head(live, sentence, accepted.text, out, err);
-    strbuf_destroy(&accepted);
-    return status;
+    return accepted.has_failed || live->risks.has_failed
+               ? err_no_memory(err)
+               : write_head(live, sentence, accepted.text, out, err);
 }
 
 static void start_watchdog(void *context, char *text, size_t text_bytes)
@@ -304,8 +300,7 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
     struct outcome_counts counts;
     const char *outcome = planned_outcome(live, text, &counts);
     const struct option_number *parallel = &live->order.options->parallel;
-    struct strbuf excepted;
-    strbuf_init(&excepted, alloc_heap());
+    TEXT_BUF(excepted);
     size_t provider_count = 0;
     const struct run_provider *providers = dns_records_providers(live->records, &provider_count);
     const struct run_options options = {
@@ -348,7 +343,6 @@ static void execute(struct live_run *live, const struct permit *permit, struct l
                   .keep = start_watchdog}};
     live_run_outage_begin(live);
     run_steps(&options, &live->report);
-    strbuf_destroy(&excepted);
     live_run_take_remedy(live);
     live_run_outage_end(live);
 }
@@ -426,12 +420,12 @@ static enum fs_status take_steps(struct live_run *live, struct plan_step **steps
     const struct journal_state *logged = live->order.logged;
     live->moves = calloc(live->plan->stream_count + 1, sizeof(*live->moves));
     if (live->moves == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     if (logged != NULL) {
         *steps = alloc_zeroed(alloc_heap(), logged->step_count + 1, sizeof(**steps));
         if (*steps == NULL) {
-            return err_set(err, ST_NO_MEMORY, "out of memory");
+            return err_no_memory(err);
         }
         for (size_t i = 0; i < logged->step_count; i++) {
             (*steps)[i] = logged->steps[i].plan;
@@ -472,12 +466,12 @@ static enum fs_status connect_operator(struct live_run *live, struct err *err)
     if (!live_run_await_session(live)) {
         return err_set(err, ST_END, "interrupted before the first step");
     }
-    return status == ST_OK ? open_records(live, err) : status;
+    TRY(status);
+    return open_records(live, err);
 }
 
-static void read_cluster_id(struct live_run *live, void *context)
+static void read_cluster_id(struct live_run *live, void *)
 {
-    (void)context;
     const struct model *model = session_model(live->order.session);
     char created[PAST_CLUSTER_BYTES];
     plan_past_cluster(model, live->here.cluster);
@@ -523,32 +517,36 @@ static enum fs_status find_cluster(struct live_run *live, struct err *err)
                    live->run);
 }
 
+static enum fs_status prepare_run(struct live_run *live, struct permit **permit,
+                                  struct journal **journal, struct plan_step **steps,
+                                  struct strbuf *sentence, struct err *err)
+{
+    TRY(connect_operator(live, err));
+    TRY(find_cluster(live, err));
+    TRY(live_run_plan(live, err));
+    if (live->here.cluster[0] == '\0' && live->received.lock.state == LOCK_FREE) {
+        TRY(find_cluster(live, err)); /* another run created the bucket while this one waited */
+    }
+    TRY(take_steps(live, steps, err));
+    TRY(make_permit(live, permit, sentence, err));
+    TRY(live_run_open_clusters(live, err));
+    if (live->order.logged != NULL) {
+        TRY(live_run_update_journal(live, *permit, err));
+    }
+    return open_journal(live, sentence->text, journal, err);
+}
+
 void live_run_work(struct live_run *live)
 {
     struct err err = {0};
-    struct strbuf sentence;
     struct permit *permit = NULL;
     struct journal *journal = NULL;
     struct plan_step *steps = NULL;
-    strbuf_init(&sentence, alloc_heap());
+    TEXT_BUF(sentence);
     find_actor(live);
     name_run(live);
     live->custom = live_run_custom(live);
-    enum fs_status status = connect_operator(live, &err);
-    status = status == ST_OK ? find_cluster(live, &err) : status;
-    status = status == ST_OK ? live_run_plan(live, &err) : status;
-    if (status == ST_OK && live->here.cluster[0] == '\0' &&
-        live->received.lock.state == LOCK_FREE) {
-        status =
-            find_cluster(live, &err); /* another run created the bucket while this one waited */
-    }
-    status = status == ST_OK ? take_steps(live, &steps, &err) : status;
-    status = status == ST_OK ? make_permit(live, &permit, &sentence, &err) : status;
-    status = status == ST_OK ? live_run_open_clusters(live, &err) : status;
-    status = status == ST_OK && live->order.logged != NULL
-                 ? live_run_update_journal(live, permit, &err)
-                 : status;
-    status = status == ST_OK ? open_journal(live, sentence.text, &journal, &err) : status;
+    enum fs_status status = prepare_run(live, &permit, &journal, &steps, &sentence, &err);
     if (status == ST_OK) {
         live->logged = journal_taken_up(journal);
         if (live->order.canary != NULL) {
@@ -576,7 +574,6 @@ void live_run_work(struct live_run *live)
     live->records = NULL;
     live_run_close_clusters(live);
     operator_close(live->link);
-    strbuf_destroy(&sentence);
     if (steps != NULL) {
         alloc_release(alloc_heap(), steps, (live->order.logged->step_count + 1) * sizeof(*steps));
     }

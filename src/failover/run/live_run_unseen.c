@@ -76,7 +76,7 @@ static bool list_account(struct live_run *live, struct listing *listing)
 static bool post_unseen(struct live_run *live, size_t *found)
 {
     const struct plan_logins *logins = &live->received.logins;
-    struct listing *listings = calloc(logins->count + 1, sizeof(*listings));
+    AUTO_FREE struct listing *listings = calloc(logins->count + 1, sizeof(*listings));
     bool is_listed = listings != NULL, has_unknown = false;
     for (size_t i = 0; is_listed && i < logins->count; i++) {
         listings[i].key = logins->keys[i];
@@ -89,7 +89,6 @@ static bool post_unseen(struct live_run *live, size_t *found)
         is_listed = listings[i].unknown == 0 || list_account(live, &listings[i]);
         *found += is_listed ? listings[i].unknown : 0;
     }
-    free(listings);
     return is_listed;
 }
 

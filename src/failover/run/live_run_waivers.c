@@ -47,11 +47,9 @@ void live_run_take_waivers(struct live_run *live)
 
 static void notify(struct live_run *live, const char *prefix, const struct guard_finding *row)
 {
-    struct strbuf line;
-    strbuf_init(&line, alloc_heap());
+    TEXT_BUF(line);
     strbuf_printf(&line, "%s: %s (%s)", prefix, row->text, row->id);
     live_run_say_waiting(live, line.text);
-    strbuf_destroy(&line);
 }
 
 /* Accept what the command line waives, and print each reason that is new. */
@@ -59,7 +57,7 @@ static void accept_present(struct live_run *live, const struct plan *plan, size_
 {
     const struct model *model = live_run_model(live);
     struct plan_facts facts = live->facts;
-    struct guard_report report;
+    AUTO(guard_report_end) struct guard_report report = {0};
     facts.waiver_count = live->order.options->waive.count; /* --waive's ids are first in the list */
     facts.typed = NULL; /* live_run_accept_phrase() takes what the short phrase waives */
     guard_evaluate(model, &facts, plan, step, alloc_heap(), &report);
@@ -71,7 +69,6 @@ static void accept_present(struct live_run *live, const struct plan *plan, size_
         }
     }
     guard_accepted_add(&live->accepted, model, &report);
-    guard_report_end(&report);
 }
 
 void live_run_accept(struct live_run *live, const struct plan *plan, size_t step)
@@ -100,11 +97,9 @@ void live_run_accept(struct live_run *live, const struct plan *plan, size_t step
 static void notify_accepted(void *context, const char *text)
 {
     struct live_run *live = context;
-    struct strbuf line;
-    strbuf_init(&line, alloc_heap());
+    TEXT_BUF(line);
     STRBUF_PUT(&line, "accepted: ", text);
     live_run_say_waiting(live, line.text);
-    strbuf_destroy(&line);
 }
 
 void live_run_accept_phrase(struct live_run *live, const struct guard_report *report)

@@ -51,9 +51,9 @@ static pid_t find_log_holder(const char *run)
 {
     char path[FILE_PATH_BYTES];
     struct flock lock = {.l_type = F_RDLCK, .l_whence = SEEK_SET};
-    int fd = make_path(run, "log", path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    AUTO(file_close_at) int fd =
+        make_path(run, "log", path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
     bool is_held = fd >= 0 && fcntl(fd, F_GETLK, &lock) == 0 && lock.l_type != F_UNLCK;
-    file_close(fd);
     return is_held && lock.l_pid > 0 ? lock.l_pid : 0;
 }
 
@@ -72,10 +72,9 @@ static bool is_watching(pid_t pid, const char *program, const char *run)
 /* Whether the process is a watchdog; out then describes it. */
 static bool identify(pid_t pid, struct watchdog *out)
 {
-    struct strbuf line;
     bool is_keep = false;
     *out = (struct watchdog){.pid = pid};
-    strbuf_init(&line, alloc_wiped());
+    SECRET_BUF(line);
     (void)system_process_arguments(pid, &line);
     for (size_t at = strlen(line.text) + 1; at < line.length; at += strlen(line.text + at) + 1) {
         const char *arg = line.text + at;
@@ -88,7 +87,6 @@ static bool identify(pid_t pid, struct watchdog *out)
         }
         is_keep = is_keep || strcmp(arg, "keep") == 0;
     }
-    strbuf_destroy(&line);
     return out->run[0] != '\0';
 }
 
@@ -146,7 +144,7 @@ enum fs_status watchdogs_find(const char *run, struct watchdogs *out, struct err
     if (out->count > 1) {
         qsort(out->rows, out->count, sizeof(*out->rows), compare_runs);
     }
-    return search.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return search.has_failed ? err_no_memory(err) : ST_OK;
 }
 
 void watchdogs_free(struct watchdogs *watchdogs)
@@ -158,10 +156,9 @@ void watchdogs_free(struct watchdogs *watchdogs)
 bool watchdog_journal_is_locked(const char *run)
 {
     char path[FILE_PATH_BYTES];
-    int fd = make_path(run, "jsonl", path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
-    bool is_locked = fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
-    file_close(fd);
-    return is_locked;
+    AUTO(file_close_at) int fd =
+        make_path(run, "jsonl", path) ? open(path, O_RDONLY | O_CLOEXEC) : -1;
+    return fd >= 0 && flock(fd, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
 }
 
 /* ST_TIMEOUT: the process is still there after wait_ms. */
