@@ -32,7 +32,6 @@
 #include "farshore/base/wait.h"
 #include "farshore/config/state_folder.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/scaling.h"
 #include "farshore/core/formats/stream_info.h"
@@ -82,7 +81,7 @@ static void set_state(struct setup_mirror *mirror, enum setup_mirror_state state
 static struct ready_stream read_in(struct mirror_ctx *ctx, struct api *api, const char *region,
                                    const char *name)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct ready_stream *row = NULL;
     const struct api_request request = {.region = region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, name)};
@@ -93,7 +92,6 @@ static struct ready_stream read_in(struct mirror_ctx *ctx, struct api *api, cons
     if (row != NULL && ctx->facts->far != NULL) {
         row->region = region;
     }
-    api_reply_end(&reply);
     return row != NULL ? *row : (struct ready_stream){0};
 }
 
@@ -120,8 +118,7 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *starts_single, boo
 {
     struct ready_stream origin =
         read_in(ctx, ctx->origin_api, origin_route(ctx), ctx->mirror->origin->name);
-    struct strbuf config;
-    strbuf_init(&config, alloc_heap());
+    TEXT_BUF(config);
     setup_query_consumers(ctx->origin_api, &ctx->reads, &origin);
     bool is_same =
         origin.config != NULL && text_equal(origin.region, ctx->mirror->origin->region) &&
@@ -137,7 +134,6 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *starts_single, boo
           !stream_config_of_text(ctx->mirror->config.text).mirror.is_quiet &&
           mirror_direct_copies_alone(json_span_text(origin.config), (uint64_t)origin.msgs)));
     *is_empty = origin.msgs == 0;
-    strbuf_destroy(&config);
     return is_same;
 }
 
@@ -195,22 +191,19 @@ static enum fs_status change(struct mirror_ctx *ctx, const char *prefix, const c
 {
     const char *subject = JS_SUBJECT(prefix, ctx->mirror->name);
     struct api_request request = {.region = ctx->mirror->region, .subject = subject, .body = body};
-    enum fs_status status = body == NULL ? remove_consumers(ctx, err) : ST_OK;
-    status =
-        status == ST_OK ? api_change(ctx->api, &ctx->right, &request, &ctx->reply, err) : status;
-    if (status == ST_OK && body != NULL && ctx->reply.code == JS_ERR_NEEDS_MAX_BYTES) {
-        char limit[NUMBER_TEXT_BYTES];
-        struct strbuf limited;
-        number_print_u64(limit, stream_config_of_text(ctx->mirror->origin->config).max_bytes);
-        strbuf_init(&limited, alloc_heap());
-        status =
-            edit_object(body, strlen(body), &(struct edit){"max_bytes", limit}, 1, &limited, err);
-        request.body = limited.text;
-        status = status == ST_OK ? api_change(ctx->api, &ctx->right, &request, &ctx->reply, err)
-                                 : status;
-        strbuf_destroy(&limited);
+    if (body == NULL) {
+        TRY(remove_consumers(ctx, err));
     }
-    return status;
+    TRY(api_change(ctx->api, &ctx->right, &request, &ctx->reply, err));
+    if (body != NULL && ctx->reply.code == JS_ERR_NEEDS_MAX_BYTES) {
+        char limit[NUMBER_TEXT_BYTES];
+        number_print_u64(limit, stream_config_of_text(ctx->mirror->origin->config).max_bytes);
+        TEXT_BUF(limited);
+        TRY(edit_object(body, strlen(body), &(struct edit){"max_bytes", limit}, 1, &limited, err));
+        request.body = limited.text;
+        TRY(api_change(ctx->api, &ctx->right, &request, &ctx->reply, err));
+    }
+    return ST_OK;
 }
 
 static bool is_out_of_storage(const struct api_reply *reply)
@@ -226,7 +219,7 @@ static bool is_out_of_storage(const struct api_reply *reply)
  */
 static bool is_cut_off(struct mirror_ctx *ctx, char *why, size_t why_bytes)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     bool is_silent = false;
     int64_t before_ns = 0;
     const struct api_request request = {.region = ctx->mirror->region,
@@ -249,7 +242,6 @@ static bool is_cut_off(struct mirror_ctx *ctx, char *why, size_t why_bytes)
             break;
         }
     }
-    api_reply_end(&reply);
     return is_silent;
 }
 
@@ -297,9 +289,8 @@ static bool is_interrupted(void)
             sigismember(&pending, SIGHUP) == 1);
 }
 
-static bool is_uninterrupted(void *pace, struct json_span info)
+static bool is_uninterrupted(void *pace, struct json_span)
 {
-    (void)info;
     setup_pace_poll(pace);
     return !is_interrupted();
 }
@@ -331,34 +322,31 @@ static enum fs_status create_in_two_steps(struct mirror_ctx *ctx, bool is_empty,
 {
     const struct strbuf *config = &ctx->config;
     const struct edit edit = {"num_replicas", "1"};
-    struct strbuf single;
-    strbuf_init(&single, alloc_heap());
-    enum fs_status status = edit_object(config->text, config->length, &edit, 1, &single, err);
-    status = status == ST_OK ? change(ctx, JS_STREAM_CREATE, single.text, err) : status;
-    strbuf_destroy(&single);
-    if (status == ST_OK &&
-        (ctx->reply.code == JS_ERR_NO_TIER || ctx->reply.code == JS_ERR_MAX_STREAMS ||
-         is_out_of_storage(&ctx->reply))) {
+    TEXT_BUF(single);
+    TRY(edit_object(config->text, config->length, &edit, 1, &single, err));
+    TRY(change(ctx, JS_STREAM_CREATE, single.text, err));
+    if (ctx->reply.code == JS_ERR_NO_TIER || ctx->reply.code == JS_ERR_MAX_STREAMS ||
+        is_out_of_storage(&ctx->reply)) {
         return change(ctx, JS_STREAM_CREATE, config->text, err);
     }
-    if (status != ST_OK || ctx->reply.outcome == OUTCOME_REFUSED || !read_back(ctx, 1, 0)) {
-        return status;
+    if (ctx->reply.outcome == OUTCOME_REFUSED || !read_back(ctx, 1, 0)) {
+        return ST_OK;
     }
-    status = prove_link(ctx, err);
-    if (status != ST_OK || ctx->is_cut_off) {
-        return status;
+    TRY(prove_link(ctx, err));
+    if (ctx->is_cut_off) {
+        return ST_OK;
     }
     if (is_empty) {
         await_skip(ctx);
     } else {
         (void)read_back(ctx, 1, 1); /* the origin may have become empty */
     }
-    status = await_copy(ctx, err);
-    status = status == ST_OK ? change(ctx, JS_STREAM_UPDATE, config->text, err) : status;
-    return status == ST_OK && ctx->reply.outcome != OUTCOME_REFUSED
+    TRY(await_copy(ctx, err));
+    TRY(change(ctx, JS_STREAM_UPDATE, config->text, err));
+    return ctx->reply.outcome != OUTCOME_REFUSED
                ? mirror_link_restore(ctx->api, &ctx->right, ctx->mirror->region, ctx->mirror->name,
                                      err)
-               : status;
+               : ST_OK;
 }
 
 /* Handle a request whose result could not be read back. */
@@ -373,24 +361,23 @@ static void set_not_created(const struct mirror_ctx *ctx)
 /* An origin that was deleted in the meantime would leave a mirror that no stream needs. */
 static enum fs_status drop_if_orphaned(struct mirror_ctx *ctx, struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = origin_route(ctx),
                                         .subject =
                                             JS_SUBJECT(JS_STREAM_INFO, ctx->mirror->origin->name)};
     bool is_gone = api_read(ctx->origin_api, &request, &reply, NULL) == ST_OK &&
                    reply.code == JS_ERR_NO_STREAM;
-    api_reply_end(&reply);
     const struct ready_stream found =
         is_gone ? read_stream(ctx, ctx->mirror->name) : (struct ready_stream){0};
     if (found.leader == NULL || found.msgs != 0) {
         return ST_OK;
     }
     /* A message would now be the only copy, so api_change() checks again that there is none. */
-    enum fs_status status = change(ctx, JS_STREAM_DELETE, NULL, err);
-    if (status == ST_OK && ctx->reply.outcome == OUTCOME_OK) {
+    TRY(change(ctx, JS_STREAM_DELETE, NULL, err));
+    if (ctx->reply.outcome == OUTCOME_OK) {
         set_state(ctx->mirror, SETUP_MIRROR_SKIPPED, "deleted");
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
@@ -405,19 +392,19 @@ static enum fs_status create_mirror(struct mirror_ctx *ctx, struct err *err)
     if (!prepare(ctx)) {
         return ST_OK;
     }
-    enum fs_status status = starts_single && replicas > 1 && can_add_replicas(ctx)
-                                ? create_in_two_steps(ctx, is_empty, err)
-                                : change(ctx, JS_STREAM_CREATE, ctx->config.text, err);
-    if (status != ST_OK || ctx->is_cut_off) {
-        return status;
+    TRY(starts_single && replicas > 1 && can_add_replicas(ctx)
+            ? create_in_two_steps(ctx, is_empty, err)
+            : change(ctx, JS_STREAM_CREATE, ctx->config.text, err));
+    if (ctx->is_cut_off) {
+        return ST_OK;
     }
     bool is_refused = ctx->reply.outcome == OUTCOME_REFUSED;
     if (read_back(ctx, replicas, 0)) {
         mirror->state = SETUP_MIRROR_CREATED;
-        status = is_refused ? ST_OK : drop_if_orphaned(ctx, err);
-        return status != ST_OK || is_refused || mirror->state != SETUP_MIRROR_CREATED
-                   ? status
-                   : prove_link(ctx, err);
+        if (!is_refused) {
+            TRY(drop_if_orphaned(ctx, err));
+        }
+        return is_refused || mirror->state != SETUP_MIRROR_CREATED ? ST_OK : prove_link(ctx, err);
     } else if (is_refused && read_back(ctx, 1, 0)) {
         mirror->state = SETUP_MIRROR_FAILED;
         (void)snprintf(
@@ -452,7 +439,7 @@ static bool renew_tail_config(struct mirror_ctx *ctx)
     } else if (setup_tail_config(&origin, mirror.last_seq, tail->max_bytes, &tail->config, &err) ==
                    ST_OK &&
                !setup_complete_config(tail, &tail->config)) {
-        (void)err_set(&err, ST_NO_MEMORY, "out of memory");
+        (void)err_no_memory(&err);
     }
     if (err.status != ST_OK) {
         set_state(tail, SETUP_MIRROR_FAILED, err.text);
@@ -466,10 +453,7 @@ static enum fs_status create_tail(struct mirror_ctx *ctx, struct err *err)
     if (!renew_tail_config(ctx) || !prepare(ctx)) {
         return ST_OK;
     }
-    enum fs_status status = change(ctx, JS_STREAM_CREATE, ctx->config.text, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(change(ctx, JS_STREAM_CREATE, ctx->config.text, err));
     if (read_back(ctx, 1, 0)) {
         tail->state = SETUP_MIRROR_CREATED;
     } else if (is_out_of_storage(&ctx->reply)) {
@@ -582,7 +566,9 @@ static enum fs_status create_one(const struct batch *batch, const struct step_te
                                                            : OUTCOME_REFUSED,
         .code = ctx.reply.code,
         .text = mirror->why};
-    status = status == ST_OK ? journal_outcome(ctx.right.journal, step->id, &outcome, err) : status;
+    if (status == ST_OK) {
+        status = journal_outcome(ctx.right.journal, step->id, &outcome, err);
+    }
     ready_facts_end(&ctx.reads);
     api_reply_end(&ctx.reply);
     return status;
@@ -706,9 +692,9 @@ static enum fs_status reserve_in(const struct setup_creation *creation, struct a
 {
     struct setup_mirror *rows = reservations->rows;
     size_t count = reservations->count;
-    struct pair_change *changes = calloc(count + 1, sizeof(*changes));
+    AUTO_FREE struct pair_change *changes = calloc(count + 1, sizeof(*changes));
     if (changes == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     right.step = RESERVE_STEP;
     for (size_t i = 0, first = 0; i < count; i++) {
@@ -730,22 +716,17 @@ static enum fs_status reserve_in(const struct setup_creation *creation, struct a
                                                          : SETUP_MIRROR_FAILED,
                   changes[i].why);
     }
-    free(changes);
     return ST_OK;
 }
 
 static enum fs_status reserve_all(const struct setup_creation *creation, struct api_right right,
                                   struct err *err)
 {
-    enum fs_status status = ST_OK;
-    for (struct setup_state *one = creation->state; one != NULL && status == ST_OK;
-         one = one->far) {
-        status = reserve_in(creation, right, &one->reservations, err);
+    for (struct setup_state *one = creation->state; one != NULL; one = one->far) {
+        TRY(reserve_in(creation, right, &one->reservations, err));
     }
-    return status == ST_OK
-               ? journal_outcome(right.journal, RESERVE_STEP,
-                                 &(struct journal_answer){.outcome = OUTCOME_OK, .text = ""}, err)
-               : status;
+    return journal_outcome(right.journal, RESERVE_STEP,
+                           &(struct journal_answer){.outcome = OUTCOME_OK, .text = ""}, err);
 }
 
 static bool has_reservations(const struct setup_creation *creation)
@@ -791,12 +772,14 @@ static enum fs_status create_in_rounds(struct round *round, struct step_texts *t
     enum fs_status status = create_all(round, texts, count, err);
     while (status == ST_OK && round->is_link_full && creation->hold_ns == 0) {
         status = await_round(round, texts, locking, err);
-        status = status == ST_OK ? create_all(round, texts, count, err) : status;
+        if (status == ST_OK) {
+            status = create_all(round, texts, count, err);
+        }
     }
     setup_pace_journal(round->pace, round->right.journal, texts[0].id);
     setup_pace_close(round->pace);
-    return status == ST_OK && has_reservations(creation) ? reserve_all(creation, round->right, err)
-                                                         : status;
+    TRY(status);
+    return has_reservations(creation) ? reserve_all(creation, round->right, err) : ST_OK;
 }
 
 static enum fs_status create_locked(const struct setup_creation *creation, struct journal *journal,
@@ -881,16 +864,13 @@ enum fs_status setup_create_mirrors(const struct setup_creation *creation, struc
     char folder[PATH_MAX];
     struct journal *journal = NULL;
     sigset_t stopping, before;
-    enum fs_status status = ST_OK;
-    struct plan_step *steps = calloc(most, sizeof(*steps));
-    struct step_texts *texts = calloc(most, sizeof(*texts));
+    AUTO_FREE struct plan_step *steps = calloc(most, sizeof(*steps));
+    AUTO_FREE struct step_texts *texts = calloc(most, sizeof(*texts));
     if (steps == NULL || texts == NULL) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
-        goto out;
+        return err_no_memory(err);
     }
     if (!state_folder("runs", folder, sizeof(folder))) {
-        status = err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
-        goto out;
+        return err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
     }
     for (struct setup_state *one = state; one != NULL && one->wants_mirrors; one = one->far) {
         count = add_missing(&one->mirrors, texts, count);
@@ -912,13 +892,12 @@ enum fs_status setup_create_mirrors(const struct setup_creation *creation, struc
     sigaddset(&stopping, SIGTERM);
     sigaddset(&stopping, SIGHUP);
     pthread_sigmask(SIG_BLOCK, &stopping, &before);
-    status = journal_begin(&journal, folder, &creation->head, steps,
-                           count + (has_reservations(creation) ? 1 : 0), err);
-    status = status == ST_OK ? create_locked(creation, journal, texts, count, err) : status;
+    enum fs_status status = journal_begin(&journal, folder, &creation->head, steps,
+                                          count + (has_reservations(creation) ? 1 : 0), err);
+    if (status == ST_OK) {
+        status = create_locked(creation, journal, texts, count, err);
+    }
     journal_close(journal);
     pthread_sigmask(SIG_SETMASK, &before, NULL); /* a pending signal ends the process here */
-out:
-    free(texts);
-    free(steps);
     return status;
 }

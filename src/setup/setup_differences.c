@@ -54,8 +54,7 @@ static void put_mirrors(const struct setup_facts *facts, const struct config_lis
                         struct strbuf *out)
 {
     const struct setup_facts *far = facts->far;
-    struct strbuf text;
-    strbuf_init(&text, out->alloc);
+    TEXT_BUF_IN(text, out->alloc);
     for (size_t i = 0; i < facts->account_count; i++) {
         const struct setup_account *account = &facts->accounts[i];
         for (size_t k = 0; k < account->stream_count; k++) {
@@ -73,14 +72,12 @@ static void put_mirrors(const struct setup_facts *facts, const struct config_lis
             }
         }
     }
-    strbuf_destroy(&text);
 }
 
 void setup_report_differences(const struct setup_facts *facts, const struct config_list *archives,
                               struct strbuf *out)
 {
-    struct strbuf lines;
-    strbuf_init(&lines, out->alloc);
+    TEXT_BUF_IN(lines, out->alloc);
     put_mirrors(facts, archives, &lines);
     if (facts->far != NULL) {
         put_mirrors(facts->far, archives, &lines);
@@ -88,5 +85,4 @@ void setup_report_differences(const struct setup_facts *facts, const struct conf
     if (lines.length > 0) {
         STRBUF_PUT(out, "\n", lines.text, "`farshore setup --repair` shows how to repair that.\n");
     }
-    strbuf_destroy(&lines);
 }

@@ -53,25 +53,26 @@ struct pair {
 static enum fs_status read_last_seq(const struct object_store *store, uint64_t *seq,
                                     struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = store->region,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, store->stream)};
     enum fs_status status = api_read(store->api, &request, &reply, err);
     const struct stream_info info = stream_info_of(json_span_buf(&reply.body));
     *seq = info.state.last_seq;
-    if (status == ST_OK && (reply.outcome != OUTCOME_OK || !info.is_led)) {
-        status = err_set(err, ST_TIMEOUT, "the leader of %.200s does not respond%s%.200s",
-                         store->stream, reply.text[0] != '\0' ? ": " : "", reply.text);
+    TRY(status);
+    if (reply.outcome != OUTCOME_OK || !info.is_led) {
+        return err_set(err, ST_TIMEOUT, "the leader of %.200s does not respond%s%.200s",
+                       store->stream, reply.text[0] != '\0' ? ": " : "", reply.text);
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status await_mirror(struct pair *pair, struct err *err)
 {
     uint64_t seq = 0;
     struct wait wait = wait_begin(WAIT_ERASE_CAUGHT_UP);
-    enum fs_status status = read_last_seq(&pair->origin, &pair->last_seq, err);
+    TRY(read_last_seq(&pair->origin, &pair->last_seq, err));
+    enum fs_status status = ST_OK;
     while (status == ST_OK && (status = read_last_seq(&pair->mirror, &seq, err)) == ST_OK &&
            seq < pair->last_seq) {
         if (!wait_retry(&wait)) {
@@ -84,8 +85,9 @@ static enum fs_status await_mirror(struct pair *pair, struct err *err)
 /* List the chunks that no metadata of the mirror refers to so far, and that the origin no longer has. */
 static enum fs_status find_unused(struct pair *pair, struct err *err)
 {
-    enum fs_status status = object_list_chunks(&pair->mirror, &pair->chunks, err);
-    status = status == ST_OK ? object_read_metadata(&pair->mirror, &pair->metadata, err) : status;
+    TRY(object_list_chunks(&pair->mirror, &pair->chunks, err));
+    TRY(object_read_metadata(&pair->mirror, &pair->metadata, err));
+    enum fs_status status = ST_OK;
     for (size_t i = 0;
          status == ST_OK && i < pair->chunks.count && pair->unused_count < OBJECTS_MOST; i++) {
         const char *id = pair->chunks.rows[i];
@@ -100,8 +102,8 @@ static enum fs_status find_unused(struct pair *pair, struct err *err)
     if (status != ST_OK || pair->unused_count == 0) {
         return status;
     }
-    status = await_mirror(pair, err);
-    return status == ST_OK ? object_read_metadata(&pair->mirror, &pair->metadata, err) : status;
+    TRY(await_mirror(pair, err));
+    return object_read_metadata(&pair->mirror, &pair->metadata, err);
 }
 
 /* ---- the lock and the journal ---- */
@@ -119,7 +121,9 @@ static enum fs_status begin_changes(struct object_eraser *eraser, struct err *er
         return err_set(err, ST_IO, "no directory for the journal: set $HOME or $XDG_STATE_HOME");
     }
     enum fs_status status = eraser_begin_journal(&eraser->journal, folder, &job->head, &step, err);
-    status = status == ST_OK ? lock_take(&eraser->lock, &locking, err) : status;
+    if (status == ST_OK) {
+        status = lock_take(&eraser->lock, &locking, err);
+    }
     eraser->until_ns = status == ST_OK ? clock_mono_ns() + job->hold_ns : 0;
     return status;
 }
@@ -131,7 +135,9 @@ static enum fs_status take_right(struct object_eraser *eraser, const struct pair
                                  struct api_right *out, struct err *err)
 {
     enum fs_status status = eraser->lock == NULL ? begin_changes(eraser, err) : ST_OK;
-    status = status == ST_OK && clock_mono_ns() >= eraser->until_ns ? ST_END : status;
+    if (status == ST_OK && clock_mono_ns() >= eraser->until_ns) {
+        status = ST_END;
+    }
     eraser->has_more = eraser->has_more || status != ST_OK;
     *out = (struct api_right){.permit = eraser->job->permit,
                               .lock = eraser->lock,
@@ -199,6 +205,14 @@ static bool may_have_unused(const struct ready_stream *mirror, const struct read
     return mirror->msgs > origin->msgs && is_plain_copy && !config.deny_purge;
 }
 
+static enum fs_status erase_from_pair(struct object_eraser *eraser, struct pair *pair,
+                                      size_t *objects, uint64_t *names, struct err *err)
+{
+    TRY(find_unused(pair, err));
+    TRY(erase_old_names(eraser, pair, names, err));
+    return erase_unused(eraser, pair, objects, err);
+}
+
 static void erase_from(struct object_eraser *eraser, const struct setup_account *account,
                        const struct ready_stream *mirror, const struct ready_stream *origin)
 {
@@ -211,9 +225,7 @@ static void erase_from(struct object_eraser *eraser, const struct setup_account 
     struct err err = {0};
     size_t objects = 0;
     uint64_t names = 0;
-    enum fs_status status = find_unused(&pair, &err);
-    status = status == ST_OK ? erase_old_names(eraser, &pair, &names, &err) : status;
-    status = status == ST_OK ? erase_unused(eraser, &pair, &objects, &err) : status;
+    enum fs_status status = erase_from_pair(eraser, &pair, &objects, &names, &err);
     if (objects > 0) {
         strbuf_printf(eraser->out, "erased   %zu replaced or deleted %s from %s/%s\n", objects,
                       objects == 1 ? "object" : "objects", account->name, mirror->name);

@@ -358,16 +358,12 @@ enum fs_status setup_extra_put(const char *region, struct json_span replies, str
 enum fs_status setup_extra_query(struct api *api, const char *region, struct strbuf *out,
                                  struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = region,
                                         .is_system = true,
                                         .subject = SYS_PING_VARZ,
                                         .wait_ns = VARZ_WAIT_NS,
                                         .is_gathered = true};
-    enum fs_status status = api_read(api, &request, &reply, err);
-    if (status == ST_OK) {
-        status = setup_extra_put(region, json_span_buf(&reply.body), out, err);
-    }
-    api_reply_end(&reply);
-    return status;
+    TRY(api_read(api, &request, &reply, err));
+    return setup_extra_put(region, json_span_buf(&reply.body), out, err);
 }

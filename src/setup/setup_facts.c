@@ -196,10 +196,9 @@ static void summarise(struct setup_facts *facts, struct ready_facts *found)
 
 static const char *keep_json(struct setup_facts *facts, struct json_span json)
 {
-    char *copy = json.length > 0 ? strndup(json.text, json.length) : NULL;
+    AUTO_FREE char *copy = json.length > 0 ? strndup(json.text, json.length) : NULL;
     const char *text = ready_text(&facts->inventory, copy);
     facts->is_out_of_memory = facts->is_out_of_memory || (json.length > 0 && copy == NULL);
-    free(copy);
     return text;
 }
 
@@ -228,7 +227,7 @@ static void add_store(struct setup_facts *facts, const struct ready_server *serv
 /* Its streams stay out of facts->inventory: they have no configs, and may be a follower's. */
 void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length)
 {
-    struct ready_facts found;
+    AUTO(ready_facts_end) struct ready_facts found = {0};
     ready_facts_begin(&found, alloc_heap());
     facts->store_count = 0;
     for (size_t at = 0, line; at < length; at += line + 1) {
@@ -248,7 +247,6 @@ void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length)
     summarise(facts, &found);
     facts->primary_has_gates = ready_all_have_gates(&found, facts->primary);
     facts->standby_has_gates = ready_all_have_gates(&found, facts->standby);
-    ready_facts_end(&found);
 }
 
 static bool has_working_watcher(const struct setup_store *store, const char *replies)

@@ -49,11 +49,11 @@ int64_t setup_fit_streams(const struct setup_facts *facts, const struct setup_ac
 {
     const struct account_tier tier = account_tier_of(json_span_text(account->info), replicas);
     const struct setup_claim claim = {.account = account, .region = "", .replicas = replicas};
-    struct setup_room *room = account_tier_has_place(&tier, count) ? setup_room_open(facts) : NULL;
+    AUTO_FREE struct setup_room *room =
+        account_tier_has_place(&tier, count) ? setup_room_open(facts) : NULL;
     int64_t each = room != NULL ? setup_smaller(setup_room_in_account(room, &claim) / count,
                                                 setup_room_largest(room, &claim))
                                 : 0;
-    free(room);
     return setup_smaller(each, most) / SETUP_MIB * SETUP_MIB;
 }
 
@@ -569,15 +569,14 @@ static void fit_spread(struct setup_state *state, struct setup_room *room)
 
 enum fs_status setup_fit(struct setup_state *state, struct err *err)
 {
-    struct setup_room *room = setup_room_open(&state->facts);
-    struct entry *entries = calloc(state->mirrors.count + state->tails.count + 1, sizeof(*entries));
+    AUTO_FREE struct setup_room *room = setup_room_open(&state->facts);
+    AUTO_FREE struct entry *entries =
+        calloc(state->mirrors.count + state->tails.count + 1, sizeof(*entries));
     const struct ledgers ledgers = {
         room, state->is_unattended ? setup_budget_open(&state->facts, room, state->share) : NULL};
     if (room == NULL || entries == NULL || (state->is_unattended && ledgers.budget == NULL)) {
         free(ledgers.budget);
-        free(entries);
-        free(room);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     enum fs_status status = fit_own(state, room, err);
     keep_for_existing(state, room);
@@ -592,13 +591,9 @@ enum fs_status setup_fit(struct setup_state *state, struct err *err)
     }
     setup_queue_find_repairs(state);
     fit_spread(state, room);
-    struct strbuf lines;
-    strbuf_init(&lines, alloc_heap());
+    TEXT_BUF(lines);
     setup_room_report(room, &lines);
     state->shortages = ready_text(&state->facts.inventory, lines.text);
-    strbuf_destroy(&lines);
     free(ledgers.budget);
-    free(entries);
-    free(room);
     return status;
 }

@@ -151,8 +151,7 @@ static void set_addresses(struct folders_ctx *ctx, struct strbuf *value)
 static void write_observer_config(struct folders_ctx *ctx, bool with_operator)
 {
     const struct config_nats *nats = &ctx->config->nats;
-    struct strbuf value;
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(value);
     (void)text_file_read(ctx->config->path, FILE_REGULAR, CONFIG_MAX_BYTES, &ctx->text, NULL,
                          ctx->err);
     set_addresses(ctx, &value);
@@ -171,7 +170,6 @@ static void write_observer_config(struct folders_ctx *ctx, bool with_operator)
     }
     set_nats(ctx, "", &value);
     write_text(ctx, ctx->etc, "farshore.yaml");
-    strbuf_destroy(&value);
 }
 
 static void write_observer(struct folders_ctx *ctx, bool with_operator)

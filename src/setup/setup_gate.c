@@ -463,9 +463,10 @@ enum fs_status setup_gate_put(const struct setup_gate *gate, struct strbuf *out,
         return err_set(err, ST_UNSUPPORTED,
                        "a gate needs the system account's services, and no_system_account is set");
     }
-    enum fs_status status =
-        begin_part(gate, SETUP_GATE_CONFIG, "config", "", out) ? put_config(gate, out, err) : ST_OK;
-    for (size_t i = 0; status == ST_OK && i < gate->config->regions.count; i++) {
+    if (begin_part(gate, SETUP_GATE_CONFIG, "config", "", out)) {
+        TRY(put_config(gate, out, err));
+    }
+    for (size_t i = 0; i < gate->config->regions.count; i++) {
         const char *name = regions[i].name;
         if (gate->region != NULL ? !text_equal(name, gate->region)
                                  : regions[i].role == ROLE_ARBITER) {
@@ -481,5 +482,5 @@ enum fs_status setup_gate_put(const struct setup_gate *gate, struct strbuf *out,
             put_helm(gate->config, name, out);
         }
     }
-    return status;
+    return ST_OK;
 }

@@ -27,8 +27,7 @@ static const char *const api_mappings[][2] = {
 
 void setup_advise_link(const struct setup_domains *domains, bool is_nsc, struct strbuf *out)
 {
-    struct strbuf subjects;
-    strbuf_init(&subjects, out->alloc);
+    TEXT_BUF_IN(subjects, out->alloc);
     domain_put_link_subjects(domains->primary, domains->standby, &subjects);
     strbuf_put(out, is_nsc ? "#!/bin/sh\n" : "");
     strbuf_put(
@@ -65,7 +64,6 @@ void setup_advise_link(const struct setup_domains *domains, bool is_nsc, struct 
     domain_put_update_denial(is_nsc, NULL, NULL, out);
     strbuf_put_char(out, '\n');
     out->has_failed = out->has_failed || subjects.has_failed;
-    strbuf_destroy(&subjects);
 }
 
 static void put_mapping(const char *domain, size_t index, bool is_nsc, struct strbuf *out)

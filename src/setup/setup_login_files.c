@@ -116,15 +116,13 @@ static void put_url(const char *url, struct strbuf *out)
 {
     const char *scheme_end = strstr(url, "://");
     const char *login_end = strrchr(url, '@');
-    struct strbuf bare;
-    strbuf_init(&bare, out->alloc);
+    TEXT_BUF_IN(bare, out->alloc);
     if (login_end != NULL && scheme_end != NULL && scheme_end < login_end) {
         strbuf_put_bytes(&bare, url, (size_t)(scheme_end - url) + strlen("://"));
     }
     strbuf_put(&bare, login_end != NULL ? login_end + 1 : url);
     strbuf_put_json(out, bare.text);
     out->has_failed = out->has_failed || bare.has_failed;
-    strbuf_destroy(&bare);
 }
 
 void login_files_put_login(const struct login *logins, size_t region, const char *name,
@@ -192,8 +190,7 @@ enum fs_status login_files_write(const struct login *logins, size_t count, const
                                  const char *folder, struct err *err)
 {
     enum fs_status status = ST_OK;
-    struct strbuf file;
-    strbuf_init(&file, alloc_heap());
+    TEXT_BUF(file);
     for (size_t region = 0; region < count; region++) {
         for (size_t i = 0; status == ST_OK && i < ARRAY_COUNT(files); i++) {
             if (source_of(&logins[region], &files[i]) != NULL) {
@@ -203,7 +200,6 @@ enum fs_status login_files_write(const struct login *logins, size_t count, const
             }
         }
     }
-    strbuf_destroy(&file);
     return status;
 }
 
@@ -213,7 +209,7 @@ struct login *login_files_open(const struct config *config, const struct config_
     const struct config_region *regions = config->regions.rows;
     struct login *logins = calloc(config->regions.count, sizeof(*logins));
     if (logins == NULL) {
-        (void)err_set(err, ST_NO_MEMORY, "out of memory");
+        (void)err_no_memory(err);
         return NULL;
     }
     for (size_t i = 0; i < config->regions.count; i++) {

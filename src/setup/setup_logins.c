@@ -152,11 +152,9 @@ static enum fs_status write_users(struct logins_ctx *ctx, const struct setup_fac
     secret_forget(ctx->password);
     text.has_failed |= ctx->err->status != ST_OK || ctx->view.has_failed ||
                        ctx->observe.has_failed || ctx->sys.has_failed || ctx->app.has_failed;
-    enum fs_status status = dir_write_text(ctx->folder, name, &text, ctx->err);
-    if (status == ST_OK) {
-        STRBUF_PUT(ctx->out, "Wrote ", ctx->folder, "/", name, "\n");
-    }
-    return status;
+    TRY(dir_write_text(ctx->folder, name, &text, ctx->err));
+    STRBUF_PUT(ctx->out, "Wrote ", ctx->folder, "/", name, "\n");
+    return ST_OK;
 }
 
 /* nsc wants the scheme nats:// even for TLS. */
@@ -166,8 +164,7 @@ static enum fs_status run_script(const struct logins_ctx *ctx)
     const char *const flags[] = {"--ca-cert", "--client-cert", "--client-key"};
     const char *const files[] = {tls->ca_file, tls->cert_file, tls->key_file};
     char paths[3][FILE_PATH_BYTES];
-    struct strbuf urls;
-    strbuf_init(&urls, alloc_heap());
+    TEXT_BUF(urls);
     for (size_t i = 0; i < ctx->present.url_count; i++) {
         STRBUF_PUT(&urls, i > 0 ? "," : "", "nats://", nats_url_address(ctx->present.urls[i]));
     }
@@ -186,13 +183,11 @@ static enum fs_status run_script(const struct logins_ctx *ctx)
                                       .timeout_ns = SCRIPT_NS,
                                       .max_output_bytes = SCRIPT_OUTPUT_BYTES,
                                       .is_job = true};
-    struct subprocess_result result;
+    AUTO(subprocess_result_end) struct subprocess_result result = {0};
     enum fs_status status = subprocess_run(&script, &result, ctx->err);
     strbuf_put(ctx->out, status == ST_OK
                              ? "Created the users with nsc, and pushed their accounts.\n"
                              : result.output.text);
-    subprocess_result_end(&result);
-    strbuf_destroy(&urls);
     return status;
 }
 
@@ -212,8 +207,9 @@ static enum fs_status try_login(const struct login *login, struct err *err)
         struct nats_link link = {0};
         struct wait attempt = wait_begin_for(WAIT_DISCOVERY_LOGIN, wait.time.limit_ns);
         status = nats_client_open(&client, &options, err);
-        status =
-            status == ST_OK ? nats_client_connect(client, &link, &endpoint, NULL, err) : status;
+        if (status == ST_OK) {
+            status = nats_client_connect(client, &link, &endpoint, NULL, err);
+        }
         do {
             nats_link_status(&link, &state);
         } while (status == ST_OK && state.state != CONN_UP && !state.is_refused &&
@@ -252,7 +248,7 @@ static enum fs_status prove_file(const struct logins_ctx *ctx, const char *path)
     char gate_path[FILE_PATH_BYTES];
     struct config_login gate;
     struct config_problems problems;
-    struct config draft;
+    AUTO(config_destroy) struct config draft = {0};
     size_t gates = setup_find_gate_login(ctx->root, gate_path, &gate) ? 1 : 0;
     if (config_load(path, &draft, &problems) != ST_OK) {
         (void)err_set(ctx->err, ST_REFUSED,
@@ -268,7 +264,6 @@ static enum fs_status prove_file(const struct logins_ctx *ctx, const char *path)
         prove(ctx, &regions[i], nats->operator_login.app.rows, nats->operator_login.app.count);
         prove(ctx, &regions[i], &gate, gates);
     }
-    config_destroy(&draft);
     return ctx->err->status;
 }
 
@@ -307,8 +302,7 @@ static void keep_tls(const struct logins_ctx *ctx, struct strbuf *text, struct s
 
 static enum fs_status set_logins(struct logins_ctx *ctx, struct strbuf *text)
 {
-    struct strbuf value;
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(value);
     strbuf_put(&value, "{");
     if (ctx->sys.length > 0) {
         STRBUF_PUT(&value, "\n  sys: ", ctx->sys.text, ",");
@@ -319,7 +313,6 @@ static enum fs_status set_logins(struct logins_ctx *ctx, struct strbuf *text)
     set_key(ctx, text, "observe", &value);
     set_key(ctx, text, "view", &ctx->view);
     keep_tls(ctx, text, &value);
-    strbuf_destroy(&value);
     return ctx->err->status;
 }
 
@@ -346,8 +339,9 @@ static enum fs_status replace_config(const struct logins_ctx *ctx, const struct 
         status =
             err_set(ctx->err, ST_REFUSED, "%s was edited meanwhile: repeat this command", name);
     }
-    status =
-        status == ST_OK ? dir_write(ctx->root, BACKUP, old->text, old->length, ctx->err) : status;
+    if (status == ST_OK) {
+        status = dir_write(ctx->root, BACKUP, old->text, old->length, ctx->err);
+    }
     if (status == ST_OK && !file_draft_commit(&draft, FILE_SYNC_NAME)) {
         status = err_set(ctx->err, ST_IO, "cannot change %s: %s", name, strerror(errno));
     }
@@ -362,22 +356,17 @@ static enum fs_status replace_config(const struct logins_ctx *ctx, const struct 
 /* The text is changed first, so that no user is created for a file that cannot be edited. */
 static enum fs_status apply(struct logins_ctx *ctx)
 {
-    struct strbuf old, text;
     struct stat info;
-    strbuf_init(&old, alloc_wiped());
-    strbuf_init(&text, alloc_wiped());
-    enum fs_status status =
-        text_file_read(ctx->config->path, FILE_REGULAR, CONFIG_MAX_BYTES, &old, &info, ctx->err);
+    SECRET_BUF(old);
+    SECRET_BUF(text);
+    TRY(text_file_read(ctx->config->path, FILE_REGULAR, CONFIG_MAX_BYTES, &old, &info, ctx->err));
     strbuf_put(&text, old.text);
-    status = status == ST_OK ? set_logins(ctx, &text) : status;
-    status = status == ST_OK && ctx->is_nsc ? run_script(ctx) : status;
-    if (status == ST_OK) {
-        status = text_equal(old.text, text.text) ? prove_file(ctx, ctx->config->path)
-                                                 : replace_config(ctx, &info, &old, &text);
+    TRY(set_logins(ctx, &text));
+    if (ctx->is_nsc) {
+        TRY(run_script(ctx));
     }
-    strbuf_destroy(&text);
-    strbuf_destroy(&old);
-    return status;
+    return text_equal(old.text, text.text) ? prove_file(ctx, ctx->config->path)
+                                           : replace_config(ctx, &info, &old, &text);
 }
 
 static const struct config_region *find_live_region(const struct config *config,
@@ -415,7 +404,9 @@ enum fs_status setup_logins(const struct config *config, const struct setup_fact
     login_resolve(&ctx.present,
                   config->path); /* its URLs and TLS are known even if its creds are lost */
     enum fs_status status = dir_make_below(ctx.folder, sizeof(ctx.folder), root, LOGINS, err);
-    status = status == ST_OK ? write_users(&ctx, facts) : status;
+    if (status == ST_OK) {
+        status = write_users(&ctx, facts);
+    }
     if (status == ST_OK && is_confirmed) {
         status = apply(&ctx);
     } else if (status == ST_OK) {

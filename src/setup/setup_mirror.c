@@ -133,10 +133,9 @@ bool setup_complete_config(const struct setup_mirror *row, struct strbuf *config
 {
     bool is_whole = setup_put_limit(config, row->max_bytes);
     if (is_whole) {
-        struct strbuf before = *config;
+        AUTO(strbuf_destroy) struct strbuf before = *config;
         strbuf_init(config, before.alloc);
         is_whole = auto_mark_put(json_span_buf(&before), config, NULL) == ST_OK;
-        strbuf_destroy(&before);
     }
     return is_whole;
 }
@@ -389,10 +388,8 @@ static bool needs_reservation(const struct setup_account *account,
                               const struct ready_stream *origin)
 {
     struct json_span subjects = stream_config_of_text(origin->config).subjects;
-    struct strbuf literal;
-    strbuf_init(&literal, alloc_heap());
+    TEXT_BUF(literal);
     bool is_needed = !coverage_is_own(origin->name) && pair_put_reservation(subjects, &literal);
-    strbuf_destroy(&literal);
     for (size_t i = 0; i < account->stream_count && is_needed; i++) {
         const struct ready_stream *stream = &account->streams[i];
         is_needed = strcmp(stream->name, PAIR_NOTES) != 0 ||

@@ -126,13 +126,12 @@ static void put_quoted(struct strbuf *out, const char *text, size_t length)
 /* The string or key that the reader has just read. */
 static void put_token(struct strbuf *out, const struct json_reader *in)
 {
-    char *text = malloc(in->token_length + 1);
+    AUTO_FREE char *text = malloc(in->token_length + 1);
     if (text == NULL) {
         out->has_failed = true;
         return;
     }
     put_quoted(out, text, json_token_exact(in, text));
-    free(text);
 }
 
 static void put_comment(struct strbuf *out, const char *const *parts)
@@ -353,8 +352,7 @@ static void put_missing(const struct setup_mirror *row, struct strbuf *out)
 {
     const struct stream_config config = stream_config_of(json_span_buf(&row->config));
     int64_t replicas = (int64_t)config.num_replicas;
-    struct strbuf limited;
-    strbuf_init(&limited, out->alloc);
+    TEXT_BUF_IN(limited, out->alloc);
     strbuf_put(&limited, row->config.text);
     /* As setup_create.c does once the servers have refused a mirror without the limit. */
     if (config.max_bytes == 0 &&
@@ -362,7 +360,6 @@ static void put_missing(const struct setup_mirror *row, struct strbuf *out)
         out->has_failed |= !setup_put_limit(&limited, row->origin->limits.bytes);
     }
     put_object(row, json_span_buf(&limited), out);
-    strbuf_destroy(&limited);
     if (row->origin->first_seq > 1 && replicas > 1) {
         strbuf_put(out, "# The origin has dropped messages, which can stop the replicas of a new "
                         "mirror.\n# Create this one with `farshore setup --mirrors` first.\n");

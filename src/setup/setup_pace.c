@@ -17,6 +17,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/own_names.h"
@@ -167,7 +168,7 @@ static void end_copy(struct setup_pace *pace, struct copy *copy)
 
 static void poll_copy(struct setup_pace *pace, struct copy *copy)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = copy->ticket.to,
                                         .subject = JS_SUBJECT(JS_STREAM_INFO, copy->name),
                                         .wait_ns = QUERY_NS};
@@ -186,7 +187,6 @@ static void poll_copy(struct setup_pace *pace, struct copy *copy)
     if (has_all || (copy->is_created && now_ns >= copy->idle_at_ns)) {
         end_copy(pace, copy);
     }
-    api_reply_end(&reply);
 }
 
 static void report(const struct setup_pace *pace, const struct copy *copy)
@@ -250,9 +250,8 @@ bool setup_pace_await(struct setup_pace *pace, const struct setup_mirror *mirror
         }
         setup_pace_poll(pace);
     }
-    pthread_mutex_lock(&pace->mutex);
+    LOCK_SCOPE(&pace->mutex);
     copy->begun_ns = clock_mono_ns();
-    pthread_mutex_unlock(&pace->mutex);
     return true;
 }
 
@@ -262,27 +261,25 @@ void setup_pace_finish(struct setup_pace *pace, const struct setup_mirror *mirro
     if (copy == NULL) {
         return;
     }
-    pthread_mutex_lock(&pace->mutex);
+    LOCK_SCOPE(&pace->mutex);
     copy->is_created =
         mirror->state == SETUP_MIRROR_CREATED || mirror->state == SETUP_MIRROR_UNKNOWN;
     copy->idle_at_ns = clock_mono_ns() + WAIT_MIRROR_DIRECT.limit_ns;
     if (!copy->is_created) {
         end_copy(pace, copy);
     }
-    pthread_mutex_unlock(&pace->mutex);
 }
 
 /* The time that identifies the deployment, as in view_deployment_created(); 0 if it is unknown. */
 static int64_t query_deployment_ns(const struct setup_creation *creation)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = creation->state->facts.lock_region,
         .subject = JS_SUBJECT(JS_STREAM_INFO, own_stream_table[OWN_LOCK].stream)};
     (void)api_read(creation->api, &request, &reply, NULL);
     const struct stream_info info = stream_info_of(json_span_buf(&reply.body));
     int64_t inherited_ns = own_read_deployment_time(info.config.raw);
-    api_reply_end(&reply);
     return inherited_ns != 0 ? inherited_ns : info.created_ns;
 }
 

@@ -53,7 +53,7 @@ static void take_logins(struct api *api, struct setup_facts *facts)
 static enum fs_status query_servers(struct api *api, struct setup_facts *facts, int64_t wait_ns,
                                     struct err *err)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = facts->region,
                                         .is_system = true,
                                         .subject = SYS_PING_JSZ,
@@ -62,25 +62,24 @@ static enum fs_status query_servers(struct api *api, struct setup_facts *facts, 
                                         .is_gathered = true};
     enum fs_status status = api_read(api, &request, &reply, err);
     setup_take_jsz(facts, reply.body.text, status == ST_OK ? reply.body.length : 0);
-    if (status == ST_OK && facts->servers == 0 && facts->domain != NULL && reply.body.length > 0) {
-        status = err_set(err, ST_REFUSED, WRONG_DOMAIN, facts->region, facts->domain);
-    } else if (status == ST_OK && facts->servers == 0) {
-        status = err_set(err, ST_TIMEOUT, "no JetStream server responded to the system login: %s",
-                         reply.text[0] != '\0' ? reply.text : "JetStream is disabled");
+    TRY(status);
+    if (facts->servers == 0 && facts->domain != NULL && reply.body.length > 0) {
+        return err_set(err, ST_REFUSED, WRONG_DOMAIN, facts->region, facts->domain);
+    } else if (facts->servers == 0) {
+        return err_set(err, ST_TIMEOUT, "no JetStream server responded to the system login: %s",
+                       reply.text[0] != '\0' ? reply.text : "JetStream is disabled");
     }
-    api_reply_end(&reply);
-    return status;
+    return ST_OK;
 }
 
 static void query_accountz(struct api *api, struct setup_facts *facts, const char *body)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {
         .region = facts->region, .is_system = true, .subject = SYS_PING_ACCOUNTZ, .body = body};
     if (api_read(api, &request, &reply, NULL) == ST_OK) {
         setup_take_accountz(facts, reply.body.text, reply.body.length);
     }
-    api_reply_end(&reply);
 }
 
 static void query_system_account(struct api *api, struct setup_facts *facts)
@@ -94,7 +93,7 @@ static void query_system_account(struct api *api, struct setup_facts *facts)
 /* `total` is only the size of the page on older servers: a page that is not full is the last. */
 static void list_streams(struct api *api, struct setup_facts *facts, struct setup_account *account)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
     char body[48];
     const struct api_request request = {
@@ -111,24 +110,22 @@ static void list_streams(struct api *api, struct setup_facts *facts, struct setu
             count = setup_take_page(facts, account, json_span_buf(&reply.body));
         }
     }
-    api_reply_end(&reply);
 }
 
 static void query_limits(struct api *api, struct setup_facts *facts, struct setup_account *account)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = facts->region, .subject = JS_ACCOUNT_INFO};
     if (api_read(api_in_account(api, account->key), &request, &reply, NULL) == ST_OK &&
         reply.outcome == OUTCOME_OK) {
         setup_take_info(facts, account, json_span_buf(&reply.body));
     }
-    api_reply_end(&reply);
 }
 
 static void query_imports(struct api *api, const struct setup_facts *facts,
                           struct setup_account *account)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.is_system = true,
                                         .subject = SYS_PING_ACCOUNTZ,
                                         .body = JSON_BODY(JSON_TEXT("account", account->key)),
@@ -139,19 +136,17 @@ static void query_imports(struct api *api, const struct setup_facts *facts,
         reply.body.length > 0) {
         setup_take_imports(account, reply.body.text);
     }
-    api_reply_end(&reply);
 }
 
 void setup_query_consumers(struct api *api, struct ready_facts *inventory,
                            struct ready_stream *stream)
 {
-    struct strbuf list;
     struct wait wait = wait_begin(WAIT_QUEUE_LISTED);
     enum fs_status status = ST_OK;
     if (!setup_is_queue(stream)) {
         return;
     }
-    strbuf_init(&list, alloc_heap());
+    TEXT_BUF(list);
     do {
         strbuf_reset(&list);
         status = api_list_consumers(api, stream->region, stream->name, &list, NULL, NULL);
@@ -159,7 +154,6 @@ void setup_query_consumers(struct api *api, struct ready_facts *inventory,
     if (status == ST_OK) {
         stream->consumer_list = ready_text(inventory, list.text);
     }
-    strbuf_destroy(&list);
 }
 
 static void list_consumers(struct api *api, struct ready_facts *inventory)
@@ -184,19 +178,17 @@ static const struct ready_stream *find_own(const struct setup_facts *facts, enum
 
 static void query_moves(struct api *api, struct setup_facts *facts)
 {
-    struct strbuf moves;
-    strbuf_init(&moves, alloc_heap());
+    TEXT_BUF(moves);
     if (find_own(facts, OWN_JOURNAL) != NULL &&
         move_store_read(api, facts->lock_region, &moves, NULL) == ST_OK) {
         facts->moves = ready_text(&facts->inventory, moves.text);
     }
-    strbuf_destroy(&moves);
 }
 
 /* A login that may not ask learns of no watcher, and setup then advises tail mirrors. */
 static void query_watchers(struct api *api, struct setup_facts *facts)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = facts->region,
                                         .is_system = true,
                                         .subject = WATCHER_STATUS_SUBJECT,
@@ -206,7 +198,6 @@ static void query_watchers(struct api *api, struct setup_facts *facts)
         bool is_read = api_read(api, &request, &reply, NULL) == ST_OK && reply.body.length > 0;
         setup_take_watchers(facts, is_read ? reply.body.text : "");
     }
-    api_reply_end(&reply);
 }
 
 static enum fs_status query_system(struct api *api, struct setup_facts *facts, struct err *err)
@@ -216,16 +207,15 @@ static enum fs_status query_system(struct api *api, struct setup_facts *facts, s
     if (status != ST_OK || facts->servers < facts->expected_servers) {
         status = query_servers(api, facts, JSZ_SECOND_NS, err);
     }
-    if (status == ST_OK) {
-        query_system_account(api, facts);
-        query_watchers(api, facts);
-    }
-    return status;
+    TRY(status);
+    query_system_account(api, facts);
+    query_watchers(api, facts);
+    return ST_OK;
 }
 
 static void query_user(struct api *api, struct setup_facts *facts, struct setup_account *account)
 {
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct jsz_reply envelope;
     struct account_id id;
     const struct api_request request = {.region = facts->lock_region, .subject = SYS_USER_INFO};
@@ -238,7 +228,6 @@ static void query_user(struct api *api, struct setup_facts *facts, struct setup_
             text_copy(account->name, sizeof(account->name), id.name);
         }
     }
-    api_reply_end(&reply);
 }
 
 /*
@@ -306,9 +295,8 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
 {
     ready_facts_begin(&facts->inventory, alloc_heap());
     take_logins(api, facts);
-    enum fs_status status = facts->has_no_system_account ? ST_OK : query_system(api, facts, err);
-    if (status != ST_OK) {
-        return status;
+    if (!facts->has_no_system_account) {
+        TRY(query_system(api, facts, err));
     }
     for (size_t i = 0; i < facts->account_count; i++) {
         if (facts->accounts[i].has_login) {
@@ -319,13 +307,14 @@ enum fs_status setup_query(struct api *api, struct setup_facts *facts, struct er
     }
     setup_facts_settle(facts);
     list_consumers(api, &facts->inventory);
-    status = facts->has_no_system_account ? estimate_servers(api, facts, err) : ST_OK;
-    status = status == ST_OK ? check_domain(facts, err) : status;
+    enum fs_status status =
+        facts->has_no_system_account ? estimate_servers(api, facts, err) : ST_OK;
+    if (status == ST_OK) {
+        status = check_domain(facts, err);
+    }
     keep_lock_from_origins(facts);
     query_moves(api, facts);
-    return facts->is_out_of_memory || facts->inventory.has_failed
-               ? err_set(err, ST_NO_MEMORY, "out of memory")
-               : status;
+    return facts->is_out_of_memory || facts->inventory.has_failed ? err_no_memory(err) : status;
 }
 
 static void take_stream(void *inventory, const struct jsz_account *account, struct json_reader *in)
@@ -351,7 +340,7 @@ enum fs_status setup_query_new_account(struct api *api, struct setup_facts *fact
     if (account->has_login) {
         return ST_OK;
     }
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     const struct api_request request = {.region = facts->region,
                                         .is_system = true,
                                         .subject = SYS_PING_JSZ,
@@ -368,7 +357,6 @@ enum fs_status setup_query_new_account(struct api *api, struct setup_facts *fact
         (void)jsz_decode(json_get(json_span(reply.body.text + at, length), "data"), &visitor,
                          &summary);
     }
-    api_reply_end(&reply);
     account->has_login = true;
     setup_facts_settle(facts);
     return status;

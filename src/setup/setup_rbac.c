@@ -138,8 +138,7 @@ static void put_head(const struct writer *writer, const char *kind, const char *
 static void put_role(const struct writer *writer, const char *namespace)
 {
     const char *kind = namespace != NULL ? "Role" : "ClusterRole";
-    struct strbuf lines;
-    strbuf_init(&lines, alloc_heap());
+    TEXT_BUF(lines);
     for (const struct rule *rule = rules; rule < rules + ARRAY_COUNT(rules); rule++) {
         bool belongs = rule->scope == WORKLOADS ? is_listed(&writer->kube->namespaces, namespace)
                        : rule->scope == NACK
@@ -166,7 +165,6 @@ static void put_role(const struct writer *writer, const char *namespace)
                       kind, role_names[writer->identity], writer->subjects.text);
     }
     writer->out->has_failed = writer->out->has_failed || lines.has_failed;
-    strbuf_destroy(&lines);
 }
 
 static void put_roles(const struct writer *writer)
@@ -256,6 +254,6 @@ enum fs_status setup_rbac_put(struct strbuf *out, const struct config *config,
         strbuf_put(out,
                    "---\napiVersion: v1\nkind: Namespace\nmetadata:\n  name: " OWN_NAMESPACE "\n");
     }
-    enum fs_status status = put_identity(out, config, VIEW, &subjects->view, err);
-    return status == ST_OK ? put_identity(out, config, OPERATOR, &subjects->operate, err) : status;
+    TRY(put_identity(out, config, VIEW, &subjects->view, err));
+    return put_identity(out, config, OPERATOR, &subjects->operate, err);
 }

@@ -580,8 +580,7 @@ static void put_patterns(const char *option, const struct config_list *patterns,
 
 static void put_creation(const struct setup_state *state, const char *config, struct strbuf *out)
 {
-    struct strbuf words;
-    strbuf_init(&words, out->alloc);
+    TEXT_BUF_IN(words, out->alloc);
     STRBUF_PUT(&words, "setup --yes", state->wants_mirrors ? " --mirrors" : "",
                state->skips_optional_tails ? " --needed-tail-mirrors"
                : state->wants_tails        ? " --tail-mirrors"
@@ -597,7 +596,6 @@ static void put_creation(const struct setup_state *state, const char *config, st
                 setup_missing_upgrades(state) > 0
                     ? "create what is missing, and upgrade what is outdated"
                     : "create what is missing");
-    strbuf_destroy(&words);
 }
 
 /* No server reports the setting or reloads it, so no script adds it, and this is only advice. */

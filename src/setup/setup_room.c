@@ -357,7 +357,7 @@ bool setup_room_fits(const struct setup_room *room, const struct setup_claim *cl
 bool setup_room_fits_beside(const struct setup_room *room, const struct setup_claim *claim,
                             const struct setup_claim *copy, char why[ERR_TEXT_BYTES])
 {
-    struct setup_room *trial = malloc(room_bytes(room->facts));
+    AUTO_FREE struct setup_room *trial = malloc(room_bytes(room->facts));
     struct setup_claim sparing = *claim;
     if (trial == NULL) {
         text_copy(why, ERR_TEXT_BYTES, "out of memory");
@@ -367,9 +367,7 @@ bool setup_room_fits_beside(const struct setup_room *room, const struct setup_cl
     trial->shares = (void *)&trial->pools[room->facts->account_count * TIERS];
     setup_room_keep(trial, copy);
     sparing.spares_failover = true;
-    bool fits = setup_room_fits(trial, &sparing, why);
-    free(trial);
-    return fits;
+    return setup_room_fits(trial, &sparing, why);
 }
 
 static void book_servers(struct setup_room *room, const struct setup_claim *claim, bool is_kept)

@@ -29,11 +29,10 @@ enum fs_status setup_tail_config(const struct ready_stream *origin, uint64_t mir
                                  int64_t max_bytes, struct strbuf *out, struct err *err)
 {
     char name[STREAM_NAME_BYTES];
-    struct strbuf placement;
     if (!tail_mirror_name(origin->name, name)) {
         return err_set(err, ST_INVALID, "the name is too long for the prefix " TAIL_MIRROR_PREFIX);
     }
-    strbuf_init(&placement, out->alloc);
+    TEXT_BUF_IN(placement, out->alloc);
     put_placement(origin, &placement);
     /* The mirror of a recreated origin is ahead of it. */
     uint64_t after_seq = mirrored_seq < origin->last_seq ? mirrored_seq : origin->last_seq;
@@ -46,8 +45,7 @@ enum fs_status setup_tail_config(const struct ready_stream *origin, uint64_t mir
                                               tail_mirror_replicas(json_span_text(origin->config))};
     tail_mirror_put_config(&spec, out);
     bool has_failed = out->has_failed || placement.has_failed;
-    strbuf_destroy(&placement);
-    return has_failed ? err_set(err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return has_failed ? err_no_memory(err) : ST_OK;
 }
 
 const struct ready_stream *setup_find_mirror(const struct setup_account *account,

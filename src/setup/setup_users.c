@@ -159,8 +159,7 @@ static void put_quoted(struct strbuf *out, const char *text, size_t length, char
 /* nsc reads the value of these flags as a line of CSV. */
 void setup_put_nsc_subjects(struct strbuf *out, const char *flag, const char *lines)
 {
-    struct strbuf field;
-    strbuf_init(&field, out->alloc);
+    TEXT_BUF_IN(field, out->alloc);
     for (const char *line = lines; *line != '\0';) {
         size_t length = strcspn(line, "\n");
         strbuf_reset(&field);
@@ -174,7 +173,6 @@ void setup_put_nsc_subjects(struct strbuf *out, const char *flag, const char *li
         line += length + (line[length] == '\n' ? 1 : 0);
     }
     out->has_failed = out->has_failed || field.has_failed;
-    strbuf_destroy(&field);
 }
 
 /* With `withdrawn`, the user is the observer of an application's account; else that is NULL. */
@@ -248,12 +246,11 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role, const c
                      const struct setup_account *account)
 {
     char user[USER_BYTES], variable[VARIABLE_BYTES];
-    struct strbuf publish, subscribe, withdrawn;
     bool keeps_mirrors = role == SETUP_OBSERVE && is_application(ctx, account);
     bool is_home = account != NULL && account == ctx->home;
-    strbuf_init(&publish, ctx->out->alloc);
-    strbuf_init(&subscribe, ctx->out->alloc);
-    strbuf_init(&withdrawn, ctx->out->alloc);
+    TEXT_BUF_IN(publish, ctx->out->alloc);
+    TEXT_BUF_IN(subscribe, ctx->out->alloc);
+    TEXT_BUF_IN(withdrawn, ctx->out->alloc);
     user_name(ctx, role, account, user);
     password_variable(user, variable);
     const char *password =
@@ -283,9 +280,6 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role, const c
         put_conf_user(ctx->out, user, password, publish.text, subscribe.text);
     }
     ctx->out->has_failed |= publish.has_failed || subscribe.has_failed || withdrawn.has_failed;
-    strbuf_destroy(&withdrawn);
-    strbuf_destroy(&subscribe);
-    strbuf_destroy(&publish);
 }
 
 static void put_users(const struct advice_ctx *ctx, const struct setup_account *account)
@@ -432,8 +426,7 @@ static void put_conf(const struct advice_ctx *ctx)
 static void put_denials(const struct advice_ctx *ctx)
 {
     struct strbuf *out = ctx->out;
-    struct strbuf subjects;
-    strbuf_init(&subjects, out->alloc);
+    TEXT_BUF_IN(subjects, out->alloc);
     setup_denied_subjects(ctx->facts, &subjects);
     strbuf_put(out, ctx->is_nsc ? "#   nsc edit user --name USER --account "
                                 : "#   permissions: { publish: { deny: [\n");
@@ -448,7 +441,6 @@ static void put_denials(const struct advice_ctx *ctx)
     }
     strbuf_put(out, ctx->is_nsc ? "\n\n" : "#   ] } }\n\n");
     out->has_failed = out->has_failed || subjects.has_failed;
-    strbuf_destroy(&subjects);
 }
 
 static void put_home_advice(const struct advice_ctx *ctx)

@@ -341,11 +341,11 @@ void setup_upgrades_query(struct api *api, const struct setup_facts *facts,
     for (struct setup_upgrade *row = upgrades->rows; row < upgrades->rows + upgrades->count;
          row++) {
         char why[ERR_TEXT_BYTES] = "";
-        struct setup_room *room = setup_upgrade_replaces(row) ? setup_room_open(facts) : NULL;
+        AUTO_FREE struct setup_room *room =
+            setup_upgrade_replaces(row) ? setup_room_open(facts) : NULL;
         if (room != NULL && !upgrade_book_copy(room, facts, row, why)) {
             row->state = SETUP_MIRROR_FAILED;
             (void)snprintf(row->why, sizeof(row->why), UPGRADE_MISFIT "%.400s", why);
         }
-        free(room);
     }
 }

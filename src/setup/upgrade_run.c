@@ -74,14 +74,13 @@ static bool send_change(const struct upgrader *self, struct job *job, const char
     const struct setup_upgrade *row = job->row;
     const struct api_request request = {.region = row->region, .subject = subject, .body = body};
     struct api_right right = self->right;
-    struct api_reply reply = {0};
+    API_REPLY(reply);
     struct err err = {0};
     right.drop = (struct drop){DROP_COPY, row->origin->name, row->region};
     enum fs_status status = api_change(api_in_account(self->creation->api, row->account->key),
                                        &right, &request, &reply, &err);
     bool is_done = status == ST_OK && reply.outcome == OUTCOME_OK;
     text_copy(job->problem, sizeof(job->problem), status == ST_OK ? reply.text : err.text);
-    api_reply_end(&reply);
     return is_done;
 }
 
@@ -123,17 +122,15 @@ static void add_replicas(const struct upgrader *self, struct job *job)
     const struct upgrade_streams *now = &job->reads.now;
     struct json_span config = (job->step.is_of_copy ? &now->copy : &now->mirror)->config.raw;
     char count[NUMBER_TEXT_BYTES];
-    struct strbuf body;
     number_print_u64(count,
                      (job->step.is_of_copy ? &now->mirror : &now->copy)->config.num_replicas);
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     if (edit_object(config.text, config.length, &(struct edit){"num_replicas", count}, 1, &body,
                     NULL) == ST_OK &&
         send_change(self, job, JS_SUBJECT(JS_STREAM_UPDATE, name_of_step(job)), body.text)) {
         (void)mirror_link_restore(api_in_account(self->creation->api, job->row->account->key),
                                   &self->right, job->row->region, name_of_step(job), NULL);
     }
-    strbuf_destroy(&body);
 }
 
 /* All zero unless the stream responds. */
@@ -150,15 +147,13 @@ static struct stream_info read_stream(const struct upgrader *self, const struct 
 static void mark(const struct upgrader *self, struct job *job, struct json_span config)
 {
     struct setup_upgrade *row = job->row;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     bool is_marked = auto_mark_put(config, &body, NULL) == ST_OK &&
                      send_change(self, job, JS_SUBJECT(JS_STREAM_UPDATE, row->name), body.text);
     row->state = is_marked ? SETUP_MIRROR_CREATED : SETUP_MIRROR_UNKNOWN;
     if (!is_marked) {
         (void)snprintf(row->why, sizeof(row->why), "the mark was not set: %.400s", job->problem);
     }
-    strbuf_destroy(&body);
 }
 
 /* A new tail mirror begins where the mirror ends, so it needs no copy. After a kill, setup creates it as
@@ -323,10 +318,11 @@ static enum fs_status work_locked(struct upgrader *self, void (*work)(void *cont
                                   struct err *err)
 {
     const struct lock_options locking = setup_lock_options(self->creation);
-    struct strbuf moves;
-    strbuf_init(&moves, alloc_heap());
+    TEXT_BUF(moves);
     enum fs_status status = lock_take(&self->right.lock, &locking, err);
-    status = status == ST_OK ? move_store_read(locking.api, locking.region, &moves, err) : status;
+    if (status == ST_OK) {
+        status = move_store_read(locking.api, locking.region, &moves, err);
+    }
     if (status == ST_OK) {
         self->facts.moves = moves.text;
         api_together(locking.api, self->count, work, self);
@@ -334,7 +330,6 @@ static enum fs_status work_locked(struct upgrader *self, void (*work)(void *cont
     }
     lock_give(self->right.lock);
     self->right.lock = NULL;
-    strbuf_destroy(&moves);
     return status;
 }
 
@@ -426,12 +421,11 @@ static enum fs_status replace_all(struct upgrader *self, struct err *err)
 {
     enum fs_status status = ST_OK;
     for (bool has_more = true; status == ST_OK && has_more;) {
-        struct setup_room *room = setup_room_open(&self->facts);
+        AUTO_FREE struct setup_room *room = setup_room_open(&self->facts);
         if (room == NULL) {
-            return err_set(err, ST_NO_MEMORY, "out of memory");
+            return err_no_memory(err);
         }
         choose_batch(self, room);
-        free(room);
         has_more = self->count > 0;
         status = replace_batch(self, err);
         end_jobs(self);
@@ -455,6 +449,14 @@ static enum fs_status change_rest(struct upgrader *self, struct err *err)
     return status;
 }
 
+static enum fs_status query_and_upgrade(struct upgrader *self,
+                                        const struct setup_creation *creation, struct err *err)
+{
+    TRY(setup_query(creation->api, &self->facts, err));
+    TRY(replace_all(self, err));
+    return change_rest(self, err);
+}
+
 static enum fs_status upgrade_all(struct upgrader *self, struct err *err)
 {
     const struct setup_creation *creation = self->creation;
@@ -470,9 +472,7 @@ static enum fs_status upgrade_all(struct upgrader *self, struct err *err)
                                        .lock_region = earlier->lock_region};
     self->link = link_pace_open(creation->api, earlier->primary, earlier->standby);
     (void)run_copy_begin(&copy, &copying, NULL); /* the local journal file is authoritative */
-    enum fs_status status = setup_query(creation->api, &self->facts, err);
-    status = status == ST_OK ? replace_all(self, err) : status;
-    status = status == ST_OK ? change_rest(self, err) : status;
+    enum fs_status status = query_and_upgrade(self, creation, err);
     bool is_done = status == ST_OK && setup_exit_code(creation->state) == SETUP_EXIT_DONE;
     const struct journal_answer outcome = {.outcome = is_done ? OUTCOME_OK : OUTCOME_REFUSED,
                                            .text = status == ST_OK ? "" : err->text};
@@ -499,7 +499,9 @@ enum fs_status setup_upgrades_run(const struct setup_creation *creation, struct 
     }
     enum fs_status status =
         journal_begin(&self.right.journal, folder, &creation->head, &step, 1, err);
-    status = status == ST_OK ? upgrade_all(&self, err) : status;
+    if (status == ST_OK) {
+        status = upgrade_all(&self, err);
+    }
     journal_close(self.right.journal);
     return status;
 }

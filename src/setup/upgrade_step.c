@@ -10,7 +10,6 @@
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/copy_compare.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/quiet_mirror.h"
@@ -136,47 +135,31 @@ static enum fs_status put_plain(const struct setup_upgrade *row, const struct up
     const struct stream_config *model = is_copy ? &now->mirror.config : &now->copy.config;
     const struct edit notes[] = {
         {"_nats.ver", NULL}, {"_nats.level", NULL}, {QUIET_MIRROR_KEY, NULL}};
-    struct strbuf name, bare, noted;
-    strbuf_init(&name, out->alloc);
-    strbuf_init(&bare, out->alloc);
-    strbuf_init(&noted, out->alloc);
+    TEXT_BUF_IN(name, out->alloc);
+    TEXT_BUF_IN(bare, out->alloc);
+    TEXT_BUF_IN(noted, out->alloc);
     strbuf_put_json(&name, is_copy ? row->copy : row->name);
     bool allows_gets = model->allow_direct || now->origin.config.allow_direct;
     const struct edit edits[] = {{"name", name.text},
                                  {"mirror", JSON_BODY(JSON_TEXT("name", row->origin->name))},
                                  {"allow_direct", allows_gets ? "true" : "false"}};
-    enum fs_status status =
-        edit_metadata(model->raw.text, model->raw.length, notes, ARRAY_COUNT(notes), &bare, err);
-    if (status == ST_OK) {
-        status = edit_with_note(bare.text, bare.length, NULL, MOVE_COPY_KEY,
-                                is_copy ? row->name : NULL, &noted, err);
-    }
-    if (status == ST_OK) {
-        status = edit_object(noted.text, noted.length, edits, ARRAY_COUNT(edits), out, err);
-    }
-    strbuf_destroy(&noted);
-    strbuf_destroy(&bare);
-    strbuf_destroy(&name);
-    return status;
+    TRY(edit_metadata(model->raw.text, model->raw.length, notes, ARRAY_COUNT(notes), &bare, err));
+    TRY(edit_with_note(bare.text, bare.length, NULL, MOVE_COPY_KEY, is_copy ? row->name : NULL,
+                       &noted, err));
+    return edit_object(noted.text, noted.length, edits, ARRAY_COUNT(edits), out, err);
 }
 
 enum fs_status upgrade_put_config(const struct setup_upgrade *row,
                                   const struct upgrade_streams *now, bool is_copy,
                                   struct strbuf *out, struct err *err)
 {
-    struct strbuf plain, quiet;
-    strbuf_init(&plain, out->alloc);
-    strbuf_init(&quiet, out->alloc);
-    enum fs_status status = put_plain(row, now, is_copy, &plain, err);
-    if (status == ST_OK && row->is_quiet) {
-        status = quiet_mirror_put(json_span_buf(&plain), &quiet, err);
+    TEXT_BUF_IN(plain, out->alloc);
+    TEXT_BUF_IN(quiet, out->alloc);
+    TRY(put_plain(row, now, is_copy, &plain, err));
+    if (row->is_quiet) {
+        TRY(quiet_mirror_put(json_span_buf(&plain), &quiet, err));
     }
-    if (status == ST_OK) {
-        status = auto_mark_put(json_span_buf(row->is_quiet ? &quiet : &plain), out, err);
-    }
-    strbuf_destroy(&quiet);
-    strbuf_destroy(&plain);
-    return status;
+    return auto_mark_put(json_span_buf(row->is_quiet ? &quiet : &plain), out, err);
 }
 
 /* ---- the servers ---- */
