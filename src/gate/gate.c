@@ -211,19 +211,16 @@ static const char *await_other_regions(struct gate *gate)
 static enum fs_status set_aside(struct gate *gate, struct err *err)
 {
     bool are_groups_known = true;
-    enum fs_status status =
-        gate_set_aside(&gate->store, gate->options->key, &are_groups_known, err);
-    if (status == ST_OK && !are_groups_known) {
+    TRY(gate_set_aside(&gate->store, gate->options->key, &are_groups_known, err));
+    if (!are_groups_known) {
         gate_print(gate->options->out,
                    "WARNING: the meta state cannot be read, so the old Raft logs stay in place. "
                    "They do no harm, but an export lacks the messages that only they have");
     }
-    if (status == ST_OK) {
-        gate_print(gate->options->out,
-                   "what the failover superseded is now in %s; the server may start",
-                   gate->store.aside);
-    }
-    return status;
+    gate_print(gate->options->out,
+               "what the failover superseded is now in %s; the server may start",
+               gate->store.aside);
+    return ST_OK;
 }
 
 static enum fs_status refuse_users(const struct gate *gate, bool is_any, struct err *err)
@@ -326,7 +323,7 @@ static enum fs_status ask_and_act(struct gate *gate, struct err *err)
 {
     gate->query = gate_query_open(gate->options->config, gate->region);
     if (gate->query == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     const char *obstacle = await_other_regions(gate);
     if (gate_query_lacks_login(gate->query)) {
@@ -389,7 +386,9 @@ enum fs_status gate_run(const struct gate_options *options, struct err *err)
     if (lock >= 0 && flock(lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
         status = err_set(err, ST_REFUSED, "another gate is working on %.400s", gate.store.root);
     }
-    status = status == ST_OK ? check_store(&gate, err) : status;
+    if (status == ST_OK) {
+        status = check_store(&gate, err);
+    }
     /* A gate that fails or is killed leaves the marks, so a fenced server stays fenced. */
     if (status == ST_OK) {
         gate_set_mark(&gate.store, GATE_MARK_FENCED, false);

@@ -24,6 +24,7 @@
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/gate/gate_links.h"
 #include "farshore/gate/gate_print.h"
@@ -92,7 +93,7 @@ static bool rename_synced(const char *from, const char *to)
 static bool link_tree(const char *from, const char *to) /* NOLINT(misc-no-recursion) */
 {
     char inner_from[FILE_PATH_BYTES], inner_to[FILE_PATH_BYTES];
-    DIR *dir = opendir(from);
+    AUTO(closedir_at) DIR *dir = opendir(from);
     if (dir == NULL) {
         return errno == ENOTDIR && link(from, to) == 0;
     }
@@ -102,7 +103,6 @@ static bool link_tree(const char *from, const char *to) /* NOLINT(misc-no-recurs
                                                        PATH(inner_to, to, entry->d_name));
     }
     int cause = errno;
-    closedir(dir);
     errno = cause;
     return is_done;
 }
@@ -154,8 +154,7 @@ static enum fs_status write_record(const struct gate_stream *stream, const char 
 {
     char path[FILE_PATH_BYTES];
     struct file_draft draft;
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     struct json_out out = json_out_object(&text);
     json_int(&out, "version", 1);
     if (stream->mirror != NULL && stream->mirror->has_after_seq) {
@@ -171,7 +170,6 @@ static enum fs_status write_record(const struct gate_stream *stream, const char 
     if (is_open) {
         file_draft_discard(&draft);
     }
-    strbuf_destroy(&text);
     return status;
 }
 
@@ -186,7 +184,7 @@ static void prepare_folders(struct mover *mover)
             mover->folders[i] = strdup(folder);
             mover->status = mover->folders[i] != NULL
                                 ? write_record(&store->streams[i], folder, mover->err)
-                                : err_set(mover->err, ST_NO_MEMORY, "out of memory");
+                                : err_no_memory(mover->err);
         }
     }
 }
@@ -268,7 +266,7 @@ static enum fs_status place_all(struct mover *mover, const char *key, const char
     const struct gate_store *store = mover->store;
     mover->folders = calloc(store->stream_count + 1, sizeof(*mover->folders));
     if (mover->folders == NULL) {
-        return err_set(mover->err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(mover->err);
     }
     /* replaced.json is on disk before the messages arrive, so that every export of them knows
      * which ones the successor lacks. */
@@ -305,8 +303,8 @@ enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
     print_stamp(stamp, now_ns);
     /* The server may erase an unsure origin, so nothing moves until its files are linked. A kill
      * during that leaves the store as it was, and the next gate links them again. */
-    enum fs_status status = place_all(&linker, key, NULL, are_groups_known);
-    return status == ST_OK ? place_all(&mover, key, stamp, are_groups_known) : status;
+    TRY(place_all(&linker, key, NULL, are_groups_known));
+    return place_all(&mover, key, stamp, are_groups_known);
 }
 
 enum fs_status gate_move_aside(const struct gate_store *store, const char *key,
@@ -337,9 +335,9 @@ enum fs_status gate_move_identified(const struct gate_store *store,
     path_parent(parent, to);
     /* The rename offers the folder to reconcile, so its position is written first. After a kill in
      * between, it is still unidentified, and is judged again. */
-    enum fs_status status = write_record(stream, folder, err);
-    return status != ST_OK || (dir_make_all(parent) && rename_synced(folder, to))
-               ? status
+    TRY(write_record(stream, folder, err));
+    return (dir_make_all(parent) && rename_synced(folder, to))
+               ? ST_OK
                : err_set_errno(err, ST_IO, errno, "cannot move %.200s to %.200s", folder, to);
 }
 

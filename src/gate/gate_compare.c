@@ -267,7 +267,7 @@ static size_t count_supported(struct gate_store *store, const struct gate_replie
                               enum gate_support least)
 {
     static const struct gate_records none;
-    struct gate_records journals = {0};
+    AUTO(gate_records_end) struct gate_records journals = {0};
     struct gate_trust trust = {
         .store = store,
         .least = least,
@@ -287,7 +287,6 @@ static size_t count_supported(struct gate_store *store, const struct gate_replie
     size_t found = count_superseded(store, replies, trust);
     store->is_in_doubt = suspected > found || journals.has_failed;
     store->is_foreign = found + suspected > 0 && !is_same_deployment(store, replies);
-    gate_records_end(&journals);
     return store->is_foreign ? 0 : found;
 }
 

@@ -15,6 +15,7 @@
 #include <unistd.h>
 
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/core/formats/replaced.h"
 #include "farshore/gate/gate_print.h"
 #include "farshore/net/digest.h"
@@ -83,18 +84,17 @@ static enum fs_status remove_hidden(const char *parent, const char *name, struct
 static enum fs_status remove_renamed(const char *aside, struct err *err)
 {
     char folder[FILE_PATH_BYTES], groups[FILE_PATH_BYTES];
-    struct store_list list = {0};
-    enum fs_status status = path_join(folder, sizeof(folder), aside, DELETING, err);
+    AUTO(store_list_close) struct store_list list = {0};
+    TRY(path_join(folder, sizeof(folder), aside, DELETING, err));
     /* Only the links in DELETING lead to the hidden folders. They go last, so that the next
      * watcher can continue after a kill. */
-    status = status == ST_OK ? remove_hidden(folder, "stream", err) : status;
-    status = status == ST_OK ? path_join(groups, sizeof(groups), folder, "raft", err) : status;
-    status = status == ST_OK ? store_list_open(&list, groups, err) : status;
-    for (size_t i = 0; i < list.count && status == ST_OK; i++) {
-        status = remove_hidden(groups, list.entries[i]->d_name, err);
+    TRY(remove_hidden(folder, "stream", err));
+    TRY(path_join(groups, sizeof(groups), folder, "raft", err));
+    TRY(store_list_open(&list, groups, err));
+    for (size_t i = 0; i < list.count; i++) {
+        TRY(remove_hidden(groups, list.entries[i]->d_name, err));
     }
-    store_list_close(&list);
-    return status == ST_OK ? dir_remove_tree(aside, DELETING, err) : status;
+    return dir_remove_tree(aside, DELETING, err);
 }
 
 static enum fs_status delete_folder(const struct gate_folders_options *options, const char *aside,
@@ -137,26 +137,23 @@ static enum fs_status delete_all(struct gate_folders *folders, const char *aside
                                  struct json_span request, struct err *err)
 {
     struct watcher_folder folder;
-    pthread_mutex_lock(&folders->listing_mutex);
-    int lock = lock_deletions(aside);
-    enum fs_status status = remove_renamed(aside, err);
-    for (struct json_list list = json_list(request, "folders");
-         status == ST_OK && json_list_object(&list);) {
-        status = watcher_folder_parse(list.item, &folder)
-                     ? delete_folder(&folders->options, aside, &folder, err)
-                     : err_set(err, ST_INVALID, "the request is malformed");
+    LOCK_SCOPE(&folders->listing_mutex);
+    AUTO(file_close_at) int lock = lock_deletions(aside);
+    TRY(remove_renamed(aside, err));
+    for (struct json_list list = json_list(request, "folders"); json_list_object(&list);) {
+        if (!watcher_folder_parse(list.item, &folder)) {
+            return err_set(err, ST_INVALID, "the request is malformed");
+        }
+        TRY(delete_folder(&folders->options, aside, &folder, err));
     }
-    file_close(lock);
-    pthread_mutex_unlock(&folders->listing_mutex);
-    return status;
+    return ST_OK;
 }
 
 void gate_deletion_resume(const char *aside)
 {
     if (dir_has(aside, DELETING)) {
-        int lock = lock_deletions(aside);
+        AUTO(file_close_at) int lock = lock_deletions(aside);
         (void)remove_renamed(aside, NULL);
-        file_close(lock);
     }
 }
 
@@ -170,7 +167,9 @@ void gate_deletion_work(struct gate_job *job)
     if (status == ST_OK && !json_is_text(request, "server", options->server)) {
         status = err_set(&err, ST_INVALID, "the request is malformed, or for another server");
     }
-    status = status == ST_OK ? check_grant(&store, options, job->body, &err) : status;
+    if (status == ST_OK) {
+        status = check_grant(&store, options, job->body, &err);
+    }
     if (status == ST_OK) {
         status = delete_all(job->folders, store.aside, request, &err);
         gate_usage_work(job);
@@ -180,12 +179,10 @@ void gate_deletion_work(struct gate_job *job)
         gate_job_refuse(job, err.text, status == ST_AGAIN ? "key" : NULL);
         return;
     }
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     json_text(&out, "server", options->server);
     json_bool(&out, "deleted", true);
     json_close(&out, '}');
     gate_job_reply(job, &body);
-    strbuf_destroy(&body);
 }

@@ -95,33 +95,29 @@ static void send_problem(struct gate_folders *folders, const char *subject, cons
                          const char *retry)
 {
     char clean[WATCHER_PROBLEM_BYTES];
-    struct strbuf body;
     (void)text_clean(clean, sizeof(clean), problem, strlen(problem));
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     json_text(&out, "server", folders->options.server);
     json_text(&out, "problem", clean);
     json_text_if_any(&out, "retry", retry);
     json_close(&out, '}');
     send_reply(folders, subject, &body);
-    strbuf_destroy(&body);
 }
 
 /* With the mutex held. */
 static void send_count(struct gate_folders *folders, const char *subject)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT("server", folders->options.server),
              JSON_TEXT("problem", "it is still counting their messages"),
              JSON_TEXT("retry", "counting"), JSON_UINT("counted", folders->counted));
     send_reply(folders, subject, &body);
-    strbuf_destroy(&body);
 }
 
 void gate_folders_note_count(struct gate_folders *folders, uint64_t records)
 {
-    pthread_mutex_lock(&folders->mutex);
+    LOCK_SCOPE(&folders->mutex);
     folders->counted = records;
     for (struct gate_job *job = folders->jobs; job != NULL && records > 0; job = job->next) {
         if (job->work == gate_listing_work) {
@@ -129,45 +125,40 @@ void gate_folders_note_count(struct gate_folders *folders, uint64_t records)
             job->reply[0] = '\0';
         }
     }
-    pthread_mutex_unlock(&folders->mutex);
 }
 
 void gate_job_reply(struct gate_job *job, const struct strbuf *body)
 {
-    pthread_mutex_lock(&job->folders->mutex);
+    LOCK_SCOPE(&job->folders->mutex);
     send_reply(job->folders, job->reply, body);
     job->reply[0] = '\0';
     job->fetch.chunk++;
-    pthread_mutex_unlock(&job->folders->mutex);
 }
 
 void gate_job_refuse(struct gate_job *job, const char *problem, const char *retry)
 {
-    pthread_mutex_lock(&job->folders->mutex);
+    LOCK_SCOPE(&job->folders->mutex);
     send_problem(job->folders, job->reply, problem, retry);
     job->reply[0] = '\0';
     job->fetch.stamp[0] = '\0'; /* no request finds it any more */
-    pthread_mutex_unlock(&job->folders->mutex);
 }
 
 bool gate_job_await_request(struct gate_job *job)
 {
     struct gate_folders *folders = job->folders;
     const struct timespec until = clock_after_ns(REQUEST_WAIT_NS);
-    pthread_mutex_lock(&folders->mutex);
+    LOCK_SCOPE(&folders->mutex);
     while (job->reply[0] == '\0' && !folders->is_closed &&
            pthread_cond_timedwait(&folders->changed, &folders->mutex, &until) == 0) {
     }
-    bool is_requested = job->reply[0] != '\0' && !folders->is_closed;
-    pthread_mutex_unlock(&folders->mutex);
-    return is_requested;
+    return job->reply[0] != '\0' && !folders->is_closed;
 }
 
 /* ---- requests ---- */
 
 static void *run_job(void *context)
 {
-    struct gate_job *job = context;
+    AUTO_FREE struct gate_job *job = context;
     struct gate_folders *folders = job->folders;
     job->work(job);
     pthread_mutex_lock(&folders->mutex);
@@ -180,7 +171,6 @@ static void *run_job(void *context)
     bool is_last_user = folders->is_closed && folders->jobs == NULL;
     pthread_mutex_unlock(&folders->mutex);
     free(job->body);
-    free(job);
     if (is_last_user) {
         destroy(folders);
     }
@@ -222,13 +212,12 @@ void gate_folders_list(struct gate_folders *folders, const struct gate_request *
     const struct gate_job job = {.work = gate_listing_work,
                                  .skip = json_u64(request->body, "skip"),
                                  .lists_all = json_is_true(request->body, "all")};
-    pthread_mutex_lock(&folders->mutex);
+    LOCK_SCOPE(&folders->mutex);
     if (folders->counted > 0) {
         send_count(folders, request->reply);
     } else {
         start_job(folders, &job, LISTINGS_MOST, request);
     }
-    pthread_mutex_unlock(&folders->mutex);
 }
 
 static bool is_same_transfer(const struct watcher_fetch *a, const struct watcher_fetch *b)
@@ -241,7 +230,7 @@ void gate_folders_fetch(struct gate_folders *folders, const struct gate_request 
 {
     struct gate_job wanted = {.work = gate_transfer_work};
     bool is_valid = watcher_fetch_parse(request->body, &wanted.fetch);
-    pthread_mutex_lock(&folders->mutex);
+    LOCK_SCOPE(&folders->mutex);
     struct gate_job *job = folders->jobs;
     while (job != NULL && !is_same_transfer(&job->fetch, &wanted.fetch)) {
         job = job->next;
@@ -256,7 +245,6 @@ void gate_folders_fetch(struct gate_folders *folders, const struct gate_request 
         text_copy(job->reply, sizeof(job->reply), request->reply);
         pthread_cond_broadcast(&folders->changed);
     }
-    pthread_mutex_unlock(&folders->mutex);
 }
 
 void gate_folders_delete(struct gate_folders *folders, const struct gate_request *request)
@@ -264,9 +252,8 @@ void gate_folders_delete(struct gate_folders *folders, const struct gate_request
     const struct gate_job job = {
         .work = gate_deletion_work,
         .body = strndup(request->body.length > 0 ? request->body.text : "", request->body.length)};
-    pthread_mutex_lock(&folders->mutex);
+    LOCK_SCOPE(&folders->mutex);
     start_job(folders, &job, job.body != NULL ? 1 : 0, request);
-    pthread_mutex_unlock(&folders->mutex);
 }
 
 /* ---- the disk ---- */

@@ -194,7 +194,9 @@ static void open_links(struct gate_linker *linker)
                          "--store",
                          store.root);
     }
-    status = status == ST_OK ? gate_links_open(&linker->links, &store, err) : status;
+    if (status == ST_OK) {
+        status = gate_links_open(&linker->links, &store, err);
+    }
     gate_store_end(&store);
     if (status != ST_OK) {
         close_links(linker);
@@ -273,7 +275,7 @@ static void publish_report(struct gate_linker *linker)
                                                                : &linker->judge_problem;
     uint64_t held = links->held_bytes + linker->judging.left_bytes;
     uint64_t most = linker->is_open ? gate_links_bound(links, held) : 0;
-    pthread_mutex_lock(&linker->mutex);
+    LOCK_SCOPE(&linker->mutex);
     if (links->released_early_bytes > 0 && linker->report.released_early_bytes == 0) {
         gate_print(linker->options->out,
                    "WARNING: the disk is short, so the oldest files that the server has removed "
@@ -286,7 +288,6 @@ static void publish_report(struct gate_linker *linker)
     linker->report.released_early_bytes = links->released_early_bytes;
     (void)text_clean(linker->report.store_problem, WATCHER_PROBLEM_BYTES, problem->text,
                      strlen(problem->text));
-    pthread_mutex_unlock(&linker->mutex);
 }
 
 static bool is_proven(struct gate_linker *linker, int64_t now_ns)
@@ -381,9 +382,8 @@ void gate_linker_prove(struct gate_linker *linker, int64_t at_ns)
 
 void gate_linker_set_lock_account(struct gate_linker *linker, const char *account)
 {
-    pthread_mutex_lock(&linker->mutex);
+    LOCK_SCOPE(&linker->mutex);
     text_copy(linker->report.lock_account, WATCHER_NAME_BYTES, account);
-    pthread_mutex_unlock(&linker->mutex);
 }
 
 void gate_note_stall(struct watcher_report *report, int64_t ran_ns, const char *work)
@@ -399,7 +399,7 @@ void gate_note_stall(struct watcher_report *report, int64_t ran_ns, const char *
 
 void gate_linker_report(struct gate_linker *linker, struct watcher_report *report)
 {
-    pthread_mutex_lock(&linker->mutex);
+    LOCK_SCOPE(&linker->mutex);
     report->streams = linker->report.streams;
     report->held_bytes = linker->report.held_bytes;
     report->held_bytes_most = linker->report.held_bytes_most;
@@ -407,5 +407,4 @@ void gate_linker_report(struct gate_linker *linker, struct watcher_report *repor
     text_copy(report->store_problem, WATCHER_PROBLEM_BYTES, linker->report.store_problem);
     report->is_stalled = false;
     gate_note_stall(report, linker->report_ns, "releases the links");
-    pthread_mutex_unlock(&linker->mutex);
 }

@@ -25,6 +25,7 @@
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/file.h"
 #include "farshore/store/store_export.h"
 
 #define UNIT_DEPTH 3
@@ -116,18 +117,15 @@ static bool shares_file(const struct unit *unit, const char *part, size_t *count
     char path[FILE_PATH_BYTES], own[FILE_PATH_BYTES];
     struct stat linked, live;
     bool is_shared = false;
-    DIR *dir = path_join(path, sizeof(path), unit->path, part, NULL) == ST_OK
-                   ? opendir(link_path(unit->links, path, own))
-                   : NULL;
+    AUTO(closedir_at) DIR *dir = path_join(path, sizeof(path), unit->path, part, NULL) == ST_OK
+                                     ? opendir(link_path(unit->links, path, own))
+                                     : NULL;
     for (const struct dirent *entry; dir != NULL && !is_shared && (entry = readdir(dir)) != NULL;) {
         if (fstatat(dirfd(dir), entry->d_name, &linked, 0) == 0 && S_ISREG(linked.st_mode)) {
             ++*count;
             is_shared = path_join(path, sizeof(path), part, entry->d_name, NULL) == ST_OK &&
                         fstatat(unit->fd, path, &live, 0) == 0 && is_same_file(&linked, &live);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
     return is_shared;
 }
@@ -170,16 +168,13 @@ static void note_missed_block(const struct unit *unit)
     char path[3 * FILE_PATH_BYTES];
     (void)snprintf(path, sizeof(path), "%s/" GATE_REMOVED_TREES, unit->links->folder);
     size_t length = strlen(path);
-    DIR *dir = opendir(path);
+    AUTO(closedir_at) DIR *dir = opendir(path);
     for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
         (void)snprintf(path + length, sizeof(path) - length, "/%s/%s", entry->d_name, unit->path);
         if (entry->d_name[0] != '.' && access(path, F_OK) != 0) {
             path[strlen(path) - strlen(unit->path) + unit->length] = '\0';
             mark_unattended(path);
         }
-    }
-    if (dir != NULL) {
-        closedir(dir);
     }
 }
 
@@ -293,7 +288,8 @@ static void visit_entries(int fd, int also_fd, char path[FILE_PATH_BYTES],
                           void (*visit)(void *context), void *context)
 {
     size_t length = strlen(path);
-    DIR *dir = fd >= 0 ? fdopendir(openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)) : NULL;
+    AUTO(closedir_at) DIR *dir =
+        fd >= 0 ? fdopendir(openat(fd, ".", O_RDONLY | O_DIRECTORY | O_CLOEXEC)) : NULL;
     for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
         int added = snprintf(path + length, FILE_PATH_BYTES - length, "%s%s", length > 0 ? "/" : "",
                              entry->d_name);
@@ -303,9 +299,6 @@ static void visit_entries(int fd, int also_fd, char path[FILE_PATH_BYTES],
         }
     }
     path[length] = '\0';
-    if (dir != NULL) {
-        closedir(dir);
-    }
 }
 
 /* Visit what the store has in a folder, and what only the links have. Closes live_fd. */
@@ -566,18 +559,17 @@ enum fs_status gate_links_open(struct gate_links *links, const struct gate_store
 {
     *links = (struct gate_links){.lock = -1};
     text_copy(links->root, sizeof(links->root), store->root);
-    enum fs_status status =
-        path_join(links->folder, sizeof(links->folder), store->aside, GATE_LINKS, err);
-    if (status == ST_OK && dir_make_all(links->folder)) {
+    TRY(path_join(links->folder, sizeof(links->folder), store->aside, GATE_LINKS, err));
+    if (dir_make_all(links->folder)) {
         links->lock = open(links->folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     }
-    if (status == ST_OK && links->lock < 0) {
+    if (links->lock < 0) {
         return err_set_errno(err, ST_IO, errno, "cannot write to %.300s", store->aside);
     }
-    if (status == ST_OK && flock(links->lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
+    if (flock(links->lock, LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) {
         return err_set(err, ST_REFUSED, "another process keeps the links in %.300s", links->folder);
     }
-    return status;
+    return ST_OK;
 }
 
 void gate_links_close(struct gate_links *links)

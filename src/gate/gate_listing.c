@@ -55,8 +55,7 @@ static void put_summary(struct json_out *out, const struct store_summary *summar
 {
     /* The lists of consumers have no bound, and only a run needs them. */
     static const struct edit edits[] = {{"consumers", NULL}, {"readers", NULL}};
-    struct strbuf head;
-    strbuf_init(&head, alloc_heap());
+    TEXT_BUF(head);
     if (edit_object(summary->head.text, summary->head.length, edits, ARRAY_COUNT(edits), &head,
                     NULL) != ST_OK ||
         summary->end.has_failed) {
@@ -67,7 +66,6 @@ static void put_summary(struct json_out *out, const struct store_summary *summar
         json_uint(out, "newest_seq", summary->newest_seq);
         json_int(out, "newest_ns", summary->newest_ns);
     }
-    strbuf_destroy(&head);
 }
 
 /* An unidentified folder is not read. row->json is NULL without memory. */
@@ -108,9 +106,8 @@ static void describe_folder(struct page *page, uint64_t bytes, struct gate_liste
 
 static thread_local uint64_t tree_version;
 
-static int add_version(const char *path, const struct stat *info, int kind, struct FTW *position)
+static int add_version(const char *path, const struct stat *info, int kind, struct FTW *)
 {
-    (void)position;
     uint64_t hash = hash_text(HASH_SEED, path);
     if (kind != FTW_NS) {
         hash = hash_u64(hash_u64(hash, (uint64_t)info->st_size),
@@ -186,7 +183,7 @@ static bool add_folder(struct gate_folder_walk *walk, const char *path)
     bool is_first = page->seen == page->job->skip, is_skipped = page->seen < page->job->skip;
     const struct gate_listed *listed = is_skipped ? NULL : find_listed(page, path);
     if (listed == NULL && !is_skipped) {
-        (void)err_set(&page->err, ST_NO_MEMORY, "out of memory");
+        (void)err_no_memory(&page->err);
     } else if (listed != NULL && (!listed->is_empty || page->job->lists_all)) {
         page->is_full =
             !is_first && (clock_mono_ns() > page->until_ns ||
@@ -204,9 +201,8 @@ static bool add_folder(struct gate_folder_walk *walk, const char *path)
 void gate_listing_work(struct gate_job *job)
 {
     struct gate_folders *folders = job->folders;
-    struct gate_store store;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    AUTO(gate_store_end) struct gate_store store = {0};
+    TEXT_BUF(body);
     struct page page = {.job = job,
                         .walk = {.aside = store.aside,
                                  .includes_unidentified = job->lists_all,
@@ -231,6 +227,4 @@ void gate_listing_work(struct gate_job *job)
     }
     json_close(&page.out, '}');
     gate_job_reply(job, &body);
-    gate_store_end(&store);
-    strbuf_destroy(&body);
 }

@@ -53,10 +53,8 @@ static bool read_as(pid_t pid, const char *file, struct strbuf *out)
 
 static bool file_names_path(pid_t pid, const char *file, const char *path)
 {
-    struct strbuf text;
-    bool is_named = read_as(pid, file, &text) && names_path(text.text, path);
-    strbuf_destroy(&text);
-    return is_named;
+    AUTO(strbuf_destroy) struct strbuf text = {0};
+    return read_as(pid, file, &text) && names_path(text.text, path);
 }
 
 /* In another container, the same path is another store. */
@@ -94,14 +92,12 @@ static bool names_store(pid_t pid, const struct strbuf *args, const char *root)
 
 static bool is_user(pid_t pid, const char *root, bool is_any)
 {
-    struct strbuf args;
+    AUTO(strbuf_destroy) struct strbuf args = {0};
     (void)read_arguments(pid, &args);
-    bool is_found = is_server(&args)
-                        ? (names_store(pid, &args, root) || system_process_uses_dir(pid, root)) &&
-                              sees_same_folder(pid, root)
-                        : is_any && !is_watcher(&args) && system_process_uses_dir(pid, root);
-    strbuf_destroy(&args);
-    return is_found;
+    return is_server(&args)
+               ? (names_store(pid, &args, root) || system_process_uses_dir(pid, root)) &&
+                     sees_same_folder(pid, root)
+               : is_any && !is_watcher(&args) && system_process_uses_dir(pid, root);
 }
 
 struct search {
@@ -141,20 +137,16 @@ pid_t gate_find_process(const char *root, bool is_any)
 
 bool gate_is_server(pid_t pid)
 {
-    struct strbuf args;
-    bool is_found = read_arguments(pid, &args) && is_server(&args);
-    strbuf_destroy(&args);
-    return is_found;
+    AUTO(strbuf_destroy) struct strbuf args = {0};
+    return read_arguments(pid, &args) && is_server(&args);
 }
 
 pid_t gate_read_pid_file(const char *pid_file)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     long pid = file_read(pid_file, FILE_REGULAR, NUMBER_TEXT_BYTES, &text, NULL) == ST_OK
                    ? strtol(text.text, NULL, 10)
                    : 0;
-    strbuf_destroy(&text);
     return pid > 0 && pid <= INT_MAX && gate_is_server((pid_t)pid) ? (pid_t)pid : 0;
 }
 
@@ -198,20 +190,16 @@ pid_t gate_find_server(const char *root, const char *pid_file, char *why, size_t
 
 bool gate_read_server_name(pid_t server, char *out, size_t out_bytes)
 {
-    struct strbuf args, config, environment;
+    AUTO(strbuf_destroy) struct strbuf args = {0};
+    AUTO(strbuf_destroy) struct strbuf config = {0};
     (void)read_arguments(server, &args);
     const char *name = gate_find_option(&args, TEXT_PARTS("n", "name", "server_name"));
     const char *file = gate_find_option(&args, TEXT_PARTS("c", "config"));
     (void)read_as(server, file != NULL ? file : "", &config);
-    strbuf_init(&environment, alloc_wiped());
+    SECRET_BUF(environment);
     (void)system_process_environment(server, &environment);
-    bool is_found = name != NULL
-                        ? text_clean(out, out_bytes, name, strlen(name)) > 0
+    return name != NULL ? text_clean(out, out_bytes, name, strlen(name)) > 0
                         : gate_parse_server_name(config.text, &environment, out, out_bytes);
-    strbuf_destroy(&environment);
-    strbuf_destroy(&config);
-    strbuf_destroy(&args);
-    return is_found;
 }
 
 bool gate_pause_server(pid_t server)

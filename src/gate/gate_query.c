@@ -282,8 +282,7 @@ static void ping_pool(struct gate_pool *pool, const char *body, bool is_narrow)
 void gate_query_ping(struct gate_query *query, const char *server, bool is_calm)
 {
     bool is_narrow = is_calm && clock_mono_ns() - query->direct_ns < GATE_CALM_NS;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     struct json_out json = json_out_object(&body);
     json_bool(&json, "js-enabled-only", true); /* the server then checks no stream */
     json_text(&json, "server_name", query->witness);
@@ -294,7 +293,6 @@ void gate_query_ping(struct gate_query *query, const char *server, bool is_calm)
         ping_pool(query->regions, body.text, is_narrow);
         ping_pool(query->scouts, body.text, is_narrow);
     }
-    strbuf_destroy(&body);
 }
 
 /* A leaf node that shares the system account is no region. */

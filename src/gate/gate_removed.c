@@ -17,6 +17,7 @@
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
+#include "farshore/base/file.h"
 #include "farshore/gate/gate_print.h"
 #include "farshore/store/store.h"
 #include "farshore/store/store_bytes.h"
@@ -35,7 +36,7 @@ static int is_block(const struct dirent *entry)
 static bool is_needless(const struct gate_store *tree, const struct gate_stream *stream)
 {
     char folder[2 * FILE_PATH_BYTES], path[3 * FILE_PATH_BYTES];
-    struct dirent **blocks = NULL;
+    AUTO_FREE struct dirent **blocks = NULL;
     struct stat own, other;
     (void)snprintf(folder, sizeof(folder), "%s/%s/streams/%s/msgs", tree->root, stream->account,
                    stream->name);
@@ -48,7 +49,7 @@ static bool is_needless(const struct gate_store *tree, const struct gate_stream 
         (void)snprintf(path, sizeof(path), "%s/%s", folder, newest);
         (void)snprintf(folder, sizeof(folder), "%s/streams/%s/%s", tree->aside, stream->account,
                        stream->name);
-        DIR *dir = stat(path, &own) == 0 ? opendir(folder) : NULL;
+        AUTO(closedir_at) DIR *dir = stat(path, &own) == 0 ? opendir(folder) : NULL;
         for (const struct dirent *entry; dir != NULL && (entry = readdir(dir)) != NULL;) {
             (void)snprintf(path, sizeof(path), "%s/stream/msgs/%s", entry->d_name, newest);
             if (fstatat(dirfd(dir), path, &other, 0) == 0 && other.st_ino == own.st_ino) {
@@ -57,23 +58,17 @@ static bool is_needless(const struct gate_store *tree, const struct gate_stream 
                 (void)(is_attended && unlinkat(dirfd(dir), path, 0));
             }
         }
-        if (dir != NULL) {
-            closedir(dir);
-        }
     }
     for (int i = 0; i < count; i++) {
         free(blocks[i]);
     }
-    free((void *)blocks);
     return is_found;
 }
 
 static thread_local uint64_t counted_bytes;
 
-static int count_bytes(const char *path, const struct stat *info, int kind, struct FTW *place)
+static int count_bytes(const char *, const struct stat *info, int kind, struct FTW *)
 {
-    (void)path;
-    (void)place;
     counted_bytes += kind == FTW_F ? (uint64_t)info->st_blocks * 512 : 0;
     return 0;
 }
@@ -96,10 +91,10 @@ static enum fs_status set_aside(const struct gate_judging *judging, struct gate_
         tree->meta_ns = 1;
     }
     tree->streams[0].fate = GATE_REPLACED;
-    enum fs_status status = gate_move_aside(tree, judging->key, !is_origin, err);
-    if (status == ST_OK && is_origin) {
+    TRY(gate_move_aside(tree, judging->key, !is_origin, err));
+    if (is_origin) {
         report_origin(judging, tree->streams, tree->aside);
-    } else if (status == ST_OK) {
+    } else {
         gate_print(
             judging->out,
             "the server has erased %s/%s, and its meta state does not show whether a failover did "
@@ -107,20 +102,22 @@ static enum fs_status set_aside(const struct gate_judging *judging, struct gate_
             ", which reconcile does not read",
             tree->streams[0].account, tree->streams[0].name, tree->aside);
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status judge_tree(struct gate_judging *judging, const struct gate_store *live,
                                  const char *folder, const char *name, struct err *err)
 {
-    struct gate_store tree;
+    AUTO(gate_store_end) struct gate_store tree = {0};
     struct gate_mirror mirror = {0};
     char *end = NULL;
     int64_t removed_ns = strtoll(name, &end, 10);
     gate_store_begin(&tree);
     text_copy(tree.aside, sizeof(tree.aside), live->aside);
     enum fs_status status = path_join(tree.root, sizeof(tree.root), folder, name, err);
-    status = status == ST_OK ? gate_store_read(&tree, judging->key, err) : status;
+    if (status == ST_OK) {
+        status = gate_store_read(&tree, judging->key, err);
+    }
     bool is_over = status == ST_OK && (tree.stream_count == 0 || is_needless(&tree, tree.streams));
     enum gate_identity identity =
         status == ST_OK && !is_over
@@ -154,7 +151,6 @@ static enum fs_status judge_tree(struct gate_judging *judging, const struct gate
         judging->left_bytes += counted_bytes;
         judging->left++;
     }
-    gate_store_end(&tree);
     return status;
 }
 
@@ -165,11 +161,10 @@ static enum fs_status judge_unidentified(struct gate_judging *judging,
     char path[FILE_PATH_BYTES];
     struct gate_mirror mirror;
     struct gate_stream stream = {.account = names[0], .name = names[1], .mirror = &mirror};
-    struct strbuf config;
-    strbuf_init(&config, alloc_heap());
-    enum fs_status status = path_join(path, sizeof(path), folder, "stream", err);
-    if (status == ST_OK &&
-        store_read_config(path, names[0], names[1], judging->key, &config, NULL) == ST_OK) {
+    TEXT_BUF(config);
+    TRY(path_join(path, sizeof(path), folder, "stream", err));
+    enum fs_status status = ST_OK;
+    if (store_read_config(path, names[0], names[1], judging->key, &config, NULL) == ST_OK) {
         stream.config = config.text;
         if (!gate_identify_by_tail(live, judging->region, &stream, &mirror)) {
             judging->unidentified++;
@@ -177,7 +172,6 @@ static enum fs_status judge_unidentified(struct gate_judging *judging,
             report_origin(judging, &stream, live->aside);
         }
     }
-    strbuf_destroy(&config);
     return status;
 }
 
@@ -195,8 +189,9 @@ static enum fs_status walk_unidentified(struct gate_judging *judging, const stru
     for (size_t i = 0; i < list.count && status == ST_OK; i++) {
         names[depth] = list.entries[i]->d_name;
         status = path_join(path, sizeof(path), folder, names[depth], err);
-        status = status == ST_OK ? walk_unidentified(judging, live, path, names, depth + 1, err)
-                                 : status;
+        if (status == ST_OK) {
+            status = walk_unidentified(judging, live, path, names, depth + 1, err);
+        }
     }
     store_list_close(&list);
     (void)rmdir(folder); /* only if it is empty */
@@ -205,7 +200,7 @@ static enum fs_status walk_unidentified(struct gate_judging *judging, const stru
 
 enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
 {
-    struct gate_store live;
+    AUTO(gate_store_end) struct gate_store live = {0};
     char folder[FILE_PATH_BYTES];
     judging->left = 0;
     judging->left_bytes = 0;
@@ -217,8 +212,9 @@ enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
             path_join(folder, sizeof(folder), live.aside, GATE_LINKS "/" GATE_REMOVED_TREES, err);
     }
     /* A tree is listed first, so that the meta state is at least as new as its removal. */
-    struct dirent **trees = NULL;
-    int lock = status == ST_OK ? open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
+    AUTO_FREE struct dirent **trees = NULL;
+    AUTO(file_close_at) int lock =
+        status == ST_OK ? open(folder, O_RDONLY | O_DIRECTORY | O_CLOEXEC) : -1;
     int count = lock >= 0 && flock(lock, LOCK_EX) == 0 ? scandir(folder, &trees, NULL, NULL) : 0;
     bool is_read = (count > 2 || (count > 0 && dir_has(live.aside, GATE_UNIDENTIFIED))) &&
                    (status = gate_store_read(&live, judging->key, err)) == ST_OK;
@@ -230,26 +226,23 @@ enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
     for (int i = 0; i < count; i++) {
         if (is_read && trees[i]->d_name[0] != '.') {
             enum fs_status result = judge_tree(judging, &live, folder, trees[i]->d_name, err);
-            status = status == ST_OK ? result : status;
+            status = status_first(status, result);
         }
         free(trees[i]);
     }
-    free((void *)trees);
-    if (is_read && status == ST_OK &&
-        (status = path_join(folder, sizeof(folder), live.aside, GATE_UNIDENTIFIED, err)) == ST_OK) {
-        status = walk_unidentified(judging, &live, folder, (const char *[STORE_FOLDER_NAMES]){0}, 0,
-                                   err);
+    TRY(status);
+    if (!is_read) {
+        return ST_OK;
     }
-    file_close(lock);
-    gate_store_end(&live);
-    return status;
+    TRY(path_join(folder, sizeof(folder), live.aside, GATE_UNIDENTIFIED, err));
+    return walk_unidentified(judging, &live, folder, (const char *[STORE_FOLDER_NAMES]){0}, 0, err);
 }
 
 enum fs_status gate_tend_links(struct gate_judging *judging, bool is_proven, bool is_wanted,
                                struct err *err)
 {
-    struct gate_store store;
-    struct gate_links links = {.lock = -1};
+    AUTO(gate_store_end) struct gate_store store = {0};
+    AUTO(gate_links_close) struct gate_links links = {.lock = -1};
     enum fs_status status = gate_store_locate(&store, judging->store, err);
     bool is_needed = status == ST_OK && (is_wanted || dir_has(store.aside, GATE_LINKS));
     status = is_needed ? gate_links_open(&links, &store, err) : status;
@@ -261,14 +254,13 @@ enum fs_status gate_tend_links(struct gate_judging *judging, bool is_proven, boo
         judging->before_ns = is_own && is_proven ? clock_mono_ns() : 0;
         status = gate_judge_removed(judging, err);
     }
-    if (is_own && status == ST_OK) {
+    TRY(status);
+    if (is_own) {
         links.is_proven = is_proven;
         gate_links_leave(&links);
-        status = links.problem.status == ST_OK
-                     ? ST_OK
-                     : err_set(err, links.problem.status, "%s", links.problem.text);
+        if (links.problem.status != ST_OK) {
+            TRY(err_set(err, links.problem.status, "%s", links.problem.text));
+        }
     }
-    gate_links_close(&links);
-    gate_store_end(&store);
-    return status;
+    return ST_OK;
 }

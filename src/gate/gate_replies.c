@@ -142,23 +142,20 @@ static void take_stream(void *context, const struct jsz_account *account, struct
     }
 }
 
-static bool wants_account(void *context, const struct jsz_account *account)
+static bool wants_account(void *, const struct jsz_account *)
 {
-    (void)context;
-    (void)account;
     return true;
 }
 
 static void take_leader(struct gate_replies *replies, const struct jsz_server *server,
                         struct json_span peers)
 {
-    char *text = strndup(peers.length > 0 ? peers.text : "", peers.length);
+    AUTO_FREE char *text = strndup(peers.length > 0 ? peers.text : "", peers.length);
     replies->others.has_failed = replies->others.has_failed || text == NULL;
     replies->leader = keep(replies, server->name);
 
     replies->leader_peers = keep(replies, text);
     replies->leader_time_ns = server->time_ns;
-    free(text);
 }
 
 static bool lists_own_peer(const struct gate_replies *replies, struct json_span peers)

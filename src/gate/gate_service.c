@@ -56,9 +56,8 @@ struct gate_service {
 
 static void set_text(struct gate_service *service, char out[ERR_TEXT_BYTES], const char *text)
 {
-    pthread_mutex_lock(&service->mutex);
+    LOCK_SCOPE(&service->mutex);
     (void)text_clean(out, ERR_TEXT_BYTES, text, strlen(text));
-    pthread_mutex_unlock(&service->mutex);
 }
 
 /* ---- on the threads of nats.c ---- */
@@ -74,11 +73,10 @@ static void on_state(void *context, const struct nats_conn_report *report)
     }
 }
 
-static void on_trouble(void *context, enum nats_fault kind, const char *text, int64_t count)
+static void on_trouble(void *context, enum nats_fault kind, const char *text, int64_t)
 {
     struct gate_service *service = context;
     char denial[ERR_TEXT_BYTES];
-    (void)count;
     if (kind == NATS_FAULT_PERMISSION) {
         (void)snprintf(denial, sizeof(denial),
                        "%.300s; use the gate's user of \"farshore setup users\" as the view login",
@@ -92,17 +90,15 @@ static void send_reply(void *context, const char *subject, const struct strbuf *
     struct gate_service *service = context;
     const struct nats_outgoing reply = {
         .subject = subject, .body = body->text, .body_bytes = body->length};
-    pthread_mutex_lock(&service->mutex);
+    LOCK_SCOPE(&service->mutex);
     if (service->conn != NULL) {
         (void)nats_conn_publish(service->conn, &reply);
     }
-    pthread_mutex_unlock(&service->mutex);
 }
 
 static void reply_status(struct gate_service *service, const char *subject)
 {
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     pthread_mutex_lock(&service->mutex);
     struct watcher_report report = service->report;
     int64_t report_ns = service->report_ns;
@@ -115,16 +111,14 @@ static void reply_status(struct gate_service *service, const char *subject)
     if (body.length > 0 && !body.has_failed) {
         send_reply(service, subject, &body);
     }
-    strbuf_destroy(&body);
 }
 
-static void on_message(void *context, size_t subscription, const struct nats_message *message)
+static void on_message(void *context, size_t, const struct nats_message *message)
 {
     struct gate_service *service = context;
     const struct gate_request request = {.body = json_span(message->data, message->length),
                                          .reply = message->reply,
                                          .max_payload = atomic_load(&service->max_payload)};
-    (void)subscription;
     if (message->reply == NULL || message->reply[0] == '$' ||
         strlen(message->reply) >= NATS_SUBJECT_BYTES) {
         return;

@@ -16,6 +16,7 @@
 #include <unistd.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/base/file.h"
 #include "farshore/base/system.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/formats/tail_record.h"
@@ -72,10 +73,9 @@ enum fs_status gate_store_locate(struct gate_store *store, const char *dir, stru
     store->has_other_files =
         !is_folder(store->root, &inner) && !dir_is_empty_but(base, "lost+found");
     bool is_inside = is_aside_inside(base, store->root);
-    return status != ST_OK
-               ? status
-               : path_join(store->aside, sizeof(store->aside), is_inside ? store->root : base,
-                           is_inside ? ".set-aside" : "set-aside", err);
+    TRY(status);
+    return path_join(store->aside, sizeof(store->aside), is_inside ? store->root : base,
+                     is_inside ? ".set-aside" : "set-aside", err);
 }
 
 struct listing {
@@ -92,21 +92,19 @@ static enum fs_status list(struct listing *listing, const char *folder,
                            enum fs_status (*take)(struct listing *listing, const char *path))
 {
     char path[FILE_PATH_BYTES];
-    DIR *dir = opendir(folder);
+    AUTO(closedir_at) DIR *dir = opendir(folder);
     if (dir == NULL) {
         return errno == ENOENT || errno == ENOTDIR
                    ? ST_OK
                    : err_set_errno(listing->err, ST_IO, errno, "cannot read %.400s", folder);
     }
-    enum fs_status status = ST_OK;
-    for (const struct dirent *entry; status == ST_OK && (entry = readdir(dir)) != NULL;) {
+    for (const struct dirent *entry; (entry = readdir(dir)) != NULL;) {
         if (entry->d_name[0] != '.') {
-            status = path_join(path, sizeof(path), folder, entry->d_name, listing->err);
-            status = status == ST_OK ? take(listing, path) : status;
+            TRY(path_join(path, sizeof(path), folder, entry->d_name, listing->err));
+            TRY(take(listing, path));
         }
     }
-    closedir(dir);
-    return status;
+    return ST_OK;
 }
 
 /* 0 if there is no such file. */
@@ -123,13 +121,12 @@ static enum fs_status take_stream(struct listing *listing, const char *folder)
 {
     struct gate_store *store = listing->store;
     struct err why = {0};
-    struct strbuf config;
     struct gate_stream *rows = reallocarray(store->streams, store->stream_count + 1, sizeof(*rows));
     if (rows == NULL) {
-        return err_set(listing->err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(listing->err);
     }
     store->streams = rows;
-    strbuf_init(&config, alloc_heap());
+    TEXT_BUF(config);
     enum fs_status status =
         store_read_config(folder, listing->account, path_name(folder), listing->key, &config, &why);
     rows[store->stream_count++] = (struct gate_stream){
@@ -141,11 +138,10 @@ static enum fs_status take_stream(struct listing *listing, const char *folder)
     if (status == ST_CORRUPT) {
         store->damage = why;
     }
-    strbuf_destroy(&config);
     if (status == ST_IO) {
         return err_set(listing->err, status, "%s", why.text);
     }
-    return store->texts.has_failed ? err_set(listing->err, ST_NO_MEMORY, "out of memory") : ST_OK;
+    return store->texts.has_failed ? err_no_memory(listing->err) : ST_OK;
 }
 
 static enum fs_status take_meta_file(struct listing *listing, const char *path)
@@ -161,8 +157,8 @@ static enum fs_status list_below(struct listing *listing, const char *folder, co
                                  enum fs_status (*take)(struct listing *listing, const char *path))
 {
     char path[FILE_PATH_BYTES];
-    enum fs_status status = path_join(path, sizeof(path), folder, name, listing->err);
-    return status == ST_OK ? list(listing, path, take) : status;
+    TRY(path_join(path, sizeof(path), folder, name, listing->err));
+    return list(listing, path, take);
 }
 
 static enum fs_status take_account(struct listing *listing, const char *folder)
@@ -176,17 +172,17 @@ static enum fs_status take_account(struct listing *listing, const char *folder)
     listing->has_other_entries = listing->has_other_entries || !dir_is_empty_but(folder, NULL);
     listing->account = ready_text(&store->texts, path_name(folder));
     if (listing->account == NULL) {
-        return err_set(listing->err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(listing->err);
     }
     enum fs_status status = list_below(listing, folder, "streams", take_stream);
     store->has_raft_folder = store->has_raft_folder || modified_ns(folder, "_js_") != 0;
-    if (status == ST_OK && modified_ns(folder, "_js_/_meta_") != 0) {
+    TRY(status);
+    if (modified_ns(folder, "_js_/_meta_") != 0) {
         (void)path_join(store->meta, sizeof(store->meta), folder, "_js_/_meta_", NULL);
-        status = list_below(listing, store->meta, "msgs", take_meta_file);
-        status = status == ST_OK ? list_below(listing, store->meta, "snapshots", take_meta_file)
-                                 : status;
+        TRY(list_below(listing, store->meta, "msgs", take_meta_file));
+        TRY(list_below(listing, store->meta, "snapshots", take_meta_file));
     }
-    return status;
+    return ST_OK;
 }
 
 static const char *keep_clean(struct gate_store *store, const char *text)
@@ -305,9 +301,8 @@ enum fs_status gate_store_read(struct gate_store *store, const char *key, struct
         read_meta_state(store, key);
     }
     store->record_account = gate_record_account(store->lock_account, &store->records, NULL);
-    return status == ST_OK && (store->texts.has_failed || store->records.has_failed)
-               ? err_set(err, ST_NO_MEMORY, "out of memory")
-               : status;
+    TRY(status);
+    return (store->texts.has_failed || store->records.has_failed) ? err_no_memory(err) : ST_OK;
 }
 
 void gate_store_end(struct gate_store *store)

@@ -99,8 +99,7 @@ static enum fs_status send_export(struct gate_job *job, const struct watcher_fet
     const struct gate_folders_options *options = &job->folders->options;
     const char *const names[] = {fetch->account_key, fetch->stream, fetch->stamp};
     struct transfer transfer = {.job = job};
-    struct strbuf label;
-    strbuf_init(&label, alloc_heap());
+    TEXT_BUF(label);
     strbuf_init(&transfer.plain, alloc_heap());
     strbuf_init(&transfer.sealed, alloc_heap());
     watcher_fetch_put_label(fetch, options->server, &label);
@@ -116,7 +115,6 @@ static enum fs_status send_export(struct gate_job *job, const struct watcher_fet
     explicit_bzero(&transfer.sealing, sizeof(transfer.sealing));
     strbuf_destroy(&transfer.sealed);
     strbuf_destroy(&transfer.plain);
-    strbuf_destroy(&label);
     return is_begun ? ST_OK : err_set(err, ST_INVALID, "it cannot encrypt to the run's key");
 }
 
@@ -128,10 +126,14 @@ void gate_transfer_work(struct gate_job *job)
     struct gate_store store;
     struct err err = {0};
     enum fs_status status = gate_store_locate(&store, options->store, &err);
-    status = status == ST_OK ? check_key(&store, options->key, &fetch, &err) : status;
+    if (status == ST_OK) {
+        status = check_key(&store, options->key, &fetch, &err);
+    }
     text_copy(aside, sizeof(aside), store.aside);
     gate_store_end(&store);
-    status = status == ST_OK ? send_export(job, &fetch, aside, &err) : status;
+    if (status == ST_OK) {
+        status = send_export(job, &fetch, aside, &err);
+    }
     if (status != ST_OK) {
         gate_job_refuse(job, err.text, status == ST_AGAIN ? "key" : NULL);
     }

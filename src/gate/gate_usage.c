@@ -49,10 +49,8 @@ void gate_walk_folders(struct gate_folder_walk *walk, struct err *err)
 
 static thread_local uint64_t unshared_bytes;
 
-static int add_unshared(const char *path, const struct stat *info, int kind, struct FTW *position)
+static int add_unshared(const char *, const struct stat *info, int kind, struct FTW *)
 {
-    (void)path;
-    (void)position;
     unshared_bytes += kind == FTW_F && info->st_nlink == 1 ? (uint64_t)info->st_blocks * 512 : 0;
     return 0;
 }

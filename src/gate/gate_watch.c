@@ -340,12 +340,11 @@ static void look_for_failover(struct watcher *watcher, int64_t now_ns)
 /* A store that cannot be read may be an origin's. */
 static bool may_be_failed_over(struct watcher *watcher)
 {
-    struct gate_store store;
+    AUTO(gate_store_end) struct gate_store store = {0};
     const struct gate_options *options = watcher->options;
     bool is_safe = gate_store_locate(&store, options->store, NULL) == ST_OK &&
                    gate_store_read(&store, options->key, NULL) == ST_OK &&
                    !gate_store_may_be_failed_over(&store, options->region);
-    gate_store_end(&store);
     return !is_safe;
 }
 
@@ -655,7 +654,7 @@ enum fs_status gate_watch(const struct gate_options *options,
         gate_print(options->out, "watching %s", watcher.store.root);
         apply_settings(&watcher);
     } else if (status == ST_OK) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
+        status = err_no_memory(err);
     }
     while (status == ST_OK && *is_ending == 0) {
         take_step(&watcher);
