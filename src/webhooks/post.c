@@ -62,17 +62,15 @@ static enum fs_status fetch_all(const struct post_target *target, struct secrets
 {
     const struct config_webhook *webhook = target->webhook;
     const struct config_webhook_header *headers = webhook->headers.rows;
-    enum fs_status status = fetch(target, &webhook->url, "the URL", &out->url, err);
-    if (status == ST_OK && out->url != NULL && !url_is_web(out->url)) {
-        status = err_set(err, ST_INVALID, "the URL must be " URL_WEB_FORM);
+    TRY(fetch(target, &webhook->url, "the URL", &out->url, err));
+    if (out->url != NULL && !url_is_web(out->url)) {
+        return err_set(err, ST_INVALID, "the URL must be " URL_WEB_FORM);
     }
-    if (status == ST_OK) {
-        status = fetch(target, &webhook->routing_key, "the routing key", &out->routing_key, err);
+    TRY(fetch(target, &webhook->routing_key, "the routing key", &out->routing_key, err));
+    for (size_t i = 0; i < webhook->headers.count; i++) {
+        TRY(fetch(target, &headers[i].value, "a header's value", &out->values[i], err));
     }
-    for (size_t i = 0; i < webhook->headers.count && status == ST_OK; i++) {
-        status = fetch(target, &headers[i].value, "a header's value", &out->values[i], err);
-    }
-    return status;
+    return ST_OK;
 }
 
 static void forget_all(struct secrets *secrets)
@@ -164,13 +162,10 @@ static enum fs_status send_body(const struct post_target *target, const struct s
                                               .uses_proxy = true,
                                               .has_secret_answer = true,
                                               .is_stopping = target->is_stopping};
-    struct http_call_answer answer = {0};
-    enum fs_status status = http_call(&request, &answer, err);
-    if (status == ST_OK) {
-        classify(target, request.url, &answer, out);
-    }
-    http_call_end(&answer);
-    return status;
+    AUTO(http_call_end) struct http_call_answer answer = {0};
+    TRY(http_call(&request, &answer, err));
+    classify(target, request.url, &answer, out);
+    return ST_OK;
 }
 
 void post_notice(const struct post_target *target, const struct notice *notice,
@@ -185,8 +180,8 @@ void post_notice(const struct post_target *target, const struct notice *notice,
     if (status == ST_OK) {
         payload_print((enum webhook_type)target->webhook->type, &target->origin,
                       target->deployment_id, notice, secrets.routing_key, &body);
-        status = body.has_failed ? err_set(&err, ST_NO_MEMORY, "out of memory")
-                                 : send_body(target, &secrets, &body, out, &err);
+        status =
+            body.has_failed ? err_no_memory(&err) : send_body(target, &secrets, &body, out, &err);
     }
     if (status != ST_OK) {
         (void)text_clean(out->text, sizeof(out->text), err.text, strlen(err.text));

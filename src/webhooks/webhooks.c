@@ -125,7 +125,7 @@ enum fs_status webhooks_open(struct webhooks **out, const struct config *config,
 
 void webhooks_put(struct webhooks *webhooks, const struct notice *notice)
 {
-    pthread_mutex_lock(&webhooks->mutex);
+    LOCK_SCOPE(&webhooks->mutex);
     for (size_t i = 0; i < webhooks->count; i++) {
         struct sender *sender = &webhooks->senders[i];
         struct notice messages[PAYLOAD_MESSAGES_MOST];
@@ -135,15 +135,12 @@ void webhooks_put(struct webhooks *webhooks, const struct notice *notice)
         }
     }
     pthread_cond_broadcast(&webhooks->changed);
-    pthread_mutex_unlock(&webhooks->mutex);
 }
 
 static struct outbox_status status_of(struct sender *sender)
 {
-    pthread_mutex_lock(&sender->webhooks->mutex);
-    struct outbox_status status = sender->outbox.status;
-    pthread_mutex_unlock(&sender->webhooks->mutex);
-    return status;
+    LOCK_SCOPE(&sender->webhooks->mutex);
+    return sender->outbox.status;
 }
 
 /* ---- the log ---- */
