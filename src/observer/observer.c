@@ -156,11 +156,9 @@ static void offer_turn(struct observer *self, struct job_moment now)
     }
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
     struct observer *self = timer->data;
-    (void)loop;
-    (void)events;
     if (self->running != NO_JOB && atomic_load(&self->has_ended)) {
         pthread_join(self->thread, NULL);
         jobs[self->running]->finish(self->states[self->running], &self->env);
@@ -210,7 +208,7 @@ enum fs_status observer_open(const struct observer_options *options, struct obse
     struct observer *self = calloc(1, sizeof(*self));
     if (self == NULL || !allocate_states(self)) {
         observer_close(self);
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     self->options = *options;
     self->running = NO_JOB;
@@ -246,10 +244,7 @@ enum fs_status observer_start_jobs(struct observer *self, struct session *sessio
         if (jobs[i]->open == NULL) {
             continue;
         }
-        enum fs_status status = jobs[i]->open(self->states[i], &self->env, err);
-        if (status != ST_OK) {
-            return status;
-        }
+        TRY(jobs[i]->open(self->states[i], &self->env, err));
     }
     ev_timer_start(self->options.loop, &self->timer);
     return ST_OK;

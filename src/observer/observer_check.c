@@ -121,11 +121,9 @@ static void take_report(void *context, struct ready_report *report, const char *
     log_changes(self);
 }
 
-static void tick_check(void *state, const struct job_env *env, const struct job_moment *now)
+static void tick_check(void *state, const struct job_env *, const struct job_moment *)
 {
     struct observer_check *self = state;
-    (void)env;
-    (void)now;
     if (self->interval_ns == 0) {
         return;
     }

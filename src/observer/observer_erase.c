@@ -60,13 +60,12 @@ struct observer_erase {
     int64_t due_ns, eraser_due_ns;
 };
 
-static enum fs_status open_erase(void *state, const struct job_env *env, struct err *err)
+static enum fs_status open_erase(void *state, const struct job_env *env, struct err *)
 {
     const struct permit_grounds grounds = {
         .sentence = CONFIRMATION, .typed = CONFIRMATION, .reason = REASON};
     char host[LOCK_WORD_BYTES] = "";
     struct observer_erase *self = state;
-    (void)err;
     self->config = env->config;
     self->session = env->session;
     self->cancel_fd = system_event_open();

@@ -22,10 +22,9 @@ struct observer_expiry {
 };
 
 /* An observer that stands by still has the snapshots of the time when it was active. */
-static bool is_expiry_due(void *state, const struct job_env *env, const struct job_moment *now)
+static bool is_expiry_due(void *state, const struct job_env *, const struct job_moment *now)
 {
     const struct observer_expiry *self = state;
-    (void)env;
     return now->is_thread_free && now->are_regions_ok && clock_mono_ns() >= self->due_mono_ns;
 }
 

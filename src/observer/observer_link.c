@@ -29,12 +29,11 @@ static bool is_link_due(void *state, const struct job_env *env, const struct job
     return mirror->creating_turns != self->tested_turns && clock_mono_ns() >= mirror->earliest_ns;
 }
 
-static void run_link(void *state, const struct job_env *env)
+static void run_link(void *, const struct job_env *env)
 {
     char program[FILE_PATH_BYTES];
-    struct subprocess_result result;
+    AUTO(subprocess_result_end) struct subprocess_result result = {0};
     struct err err = {0};
-    (void)state;
     (void)system_program_to_run(program);
     const char *const argv[] = {program, "check", "--config", env->config->path, NULL};
     const struct subprocess child = {.name = "farshore check",
@@ -44,7 +43,6 @@ static void run_link(void *state, const struct job_env *env)
                                      .is_job = true,
                                      .is_stopping = env->is_stopping};
     (void)subprocess_run(&child, &result, &err); /* guard G60 reports an open or untested link */
-    subprocess_result_end(&result);
 }
 
 static void finish_link(void *state, const struct job_env *env)

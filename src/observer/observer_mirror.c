@@ -184,7 +184,7 @@ static void run_mirror(void *state, const struct job_env *env)
 {
     struct observer_mirror *self = state;
     char program[FILE_PATH_BYTES];
-    struct subprocess_result result;
+    AUTO(subprocess_result_end) struct subprocess_result result = {0};
     struct err err = {0};
     (void)system_program_to_run(program);
     const char *const argv[] = {program, "setup",        "--config",  env->config->path,
@@ -199,7 +199,6 @@ static void run_mirror(void *state, const struct job_env *env)
     strbuf_reset(&self->output);
     strbuf_put_bytes(&self->output, result.output.text, result.output.length);
     strbuf_put(&self->output, result.exit_status < 0 ? err.text : "");
-    subprocess_result_end(&result);
 }
 
 static bool starts_with(const char *line, const char *word)
@@ -286,9 +285,8 @@ static void note_mirror(void *context, enum severity severity, const char *text)
     job_note(context, &job_mirror, severity, text);
 }
 
-static enum fs_status open_mirror(void *state, const struct job_env *env, struct err *err)
+static enum fs_status open_mirror(void *state, const struct job_env *env, struct err *)
 {
-    (void)err;
     observer_mirror_begin(state, &env->config->copies.auto_mirror, note_mirror, env->session);
     return ST_OK;
 }

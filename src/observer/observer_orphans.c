@@ -92,10 +92,9 @@ static void note_orphans(void *context, enum severity severity, const char *text
     job_note(context, &job_orphans, severity, text);
 }
 
-static enum fs_status open_orphans(void *state, const struct job_env *env, struct err *err)
+static enum fs_status open_orphans(void *state, const struct job_env *env, struct err *)
 {
     struct observer_orphans *self = state;
-    (void)err;
     *self = (struct observer_orphans){.note = note_orphans, .context = env->session};
     strbuf_init(&self->output, alloc_heap());
     return ST_OK;
@@ -114,7 +113,7 @@ static void run_orphans(void *state, const struct job_env *env)
 {
     struct observer_orphans *self = state;
     char program[FILE_PATH_BYTES];
-    struct subprocess_result result;
+    AUTO(subprocess_result_end) struct subprocess_result result = {0};
     struct err err = {0};
     (void)system_program_to_run(program);
     const char *const argv[] = {program, "orphans", "--config", env->config->path, "--yes", NULL};
@@ -128,12 +127,10 @@ static void run_orphans(void *state, const struct job_env *env)
     strbuf_init(&self->output, alloc_heap());
     strbuf_put_bytes(&self->output, result.output.text, result.output.length);
     strbuf_put(&self->output, result.exit_status < 0 ? err.text : "");
-    subprocess_result_end(&result);
 }
 
-static void finish_orphans(void *state, const struct job_env *env)
+static void finish_orphans(void *state, const struct job_env *)
 {
-    (void)env;
     observer_orphans_finish(state, clock_mono_ns());
 }
 

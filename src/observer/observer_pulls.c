@@ -20,6 +20,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
+#include "farshore/base/thread.h"
 #include "farshore/config/config.h"
 #include "farshore/core/formats/account.h"
 #include "farshore/core/formats/js_api.h"
@@ -76,23 +77,20 @@ struct request_tag {
 
 /* ---- on nats.c's threads ---- */
 
-static void on_message(void *context, struct nats_link *link, size_t subscription,
-                       const struct nats_message *message, struct loop_queue_writer *writer)
+static void on_message(void *context, struct nats_link *link, size_t,
+                       const struct nats_message *message, struct loop_queue_writer *)
 {
     struct listener *listener = context;
     struct pull pull;
-    (void)subscription;
-    (void)writer;
     if (!pull_parse(message->subject, message->reply, json_span(message->data, message->length),
                     &pull)) {
         return;
     }
     pull.login = (size_t)((struct listener_link *)link->context - listener->links);
-    pthread_mutex_lock(&listener->mutex);
+    LOCK_SCOPE(&listener->mutex);
     if (!pull_shard_add(&listener->shards[pull_shard_of(pull.stream)], &pull)) {
         listener->has_overflowed = true;
     }
-    pthread_mutex_unlock(&listener->mutex);
 }
 
 static void on_reply(void *context, const struct nats_reply *reply)
@@ -103,23 +101,20 @@ static void on_reply(void *context, const struct nats_reply *reply)
     struct request_tag tag;
     struct account_id account;
     memcpy(&tag, reply->request->tag, sizeof(tag));
-    pthread_mutex_lock(&listener->mutex);
+    LOCK_SCOPE(&listener->mutex);
     if (tag.shard < PULL_SHARDS && json_u64(body, "seq") > 0 && !json_has(body, "error")) {
         listener->stored[tag.shard] = tag.version;
     } else if (account_read_user_info(reply->message->data, reply->message->length, &account)) {
         text_copy(link->account, sizeof(link->account), account.key);
     }
-    pthread_mutex_unlock(&listener->mutex);
 }
 
-static void on_error(void *context, struct nats_link *link, const struct nats_error *error)
+static void on_error(void *context, struct nats_link *, const struct nats_error *error)
 {
     struct listener *listener = context;
-    (void)link;
-    pthread_mutex_lock(&listener->mutex);
+    LOCK_SCOPE(&listener->mutex);
     listener->is_denied = listener->is_denied || strstr(error->text, JS_CONSUMER_NEXT) != NULL;
     listener->has_overflowed = listener->has_overflowed || error->kind == NATS_FAULT_SLOW;
-    pthread_mutex_unlock(&listener->mutex);
 }
 
 /* ---- logins ---- */
@@ -149,8 +144,7 @@ static bool send_request(struct listener_link *link, const char *subject, const 
 static void write_shards(struct listener *listener, const char *const *accounts)
 {
     char subject[sizeof(PULL_KEY_PREFIX) + 24];
-    struct strbuf value;
-    strbuf_init(&value, alloc_heap());
+    TEXT_BUF(value);
     for (size_t i = 0; i < PULL_SHARDS; i++) {
         struct request_tag tag = {.shard = listener->next_shard};
         strbuf_reset(&value);
@@ -167,7 +161,6 @@ static void write_shards(struct listener *listener, const char *const *accounts)
         }
         listener->next_shard = (tag.shard + 1) % PULL_SHARDS;
     }
-    strbuf_destroy(&value);
 }
 
 /* The status key tells a run that waiting for more inboxes is worthwhile. */
@@ -175,7 +168,7 @@ static void write_values(struct listener *listener, bool is_denied)
 {
     const struct request_tag other = {.shard = PULL_SHARDS};
     size_t count = listener->region->nats.observe.count;
-    const char **accounts = (const char **)calloc(count, sizeof(*accounts));
+    AUTO_FREE const char **accounts = (const char **)calloc(count, sizeof(*accounts));
     for (size_t i = 0; accounts != NULL && i < count; i++) {
         struct listener_link *link = &listener->links[i];
         accounts[i] = link->account;
@@ -193,7 +186,6 @@ static void write_values(struct listener *listener, bool is_denied)
         (void)send_request(&listener->links[0], PULL_KEY_PREFIX PULL_STATUS_KEY, status, other);
         write_shards(listener, accounts);
     }
-    free((void *)accounts);
 }
 
 static void serve(struct observer_pulls *pulls)
@@ -265,14 +257,11 @@ static enum fs_status begin_listening(struct observer_pulls *pulls,
 {
     static const struct nats_subscription subscription = {JS_CONSUMER_NEXT "*.*", QUEUED_MSGS,
                                                           QUEUED_BYTES};
-    enum fs_status status = observe_logins_fetch(pulls->logins, err);
-    if (status != ST_OK) {
-        return status;
-    }
-    struct listener *listener =
+    TRY(observe_logins_fetch(pulls->logins, err));
+    AUTO_FREE struct listener *listener =
         calloc(1, sizeof(*listener) + region->nats.observe.count * sizeof(listener->links[0]));
     if (listener == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     const struct nats_client_options client = {
         .name = "farshore pull requests",
@@ -283,14 +272,10 @@ static enum fs_status begin_listening(struct observer_pulls *pulls,
         .handler = {.on_message = on_message, .on_reply = on_reply, .on_error = on_error},
         .context = listener,
         .history = HISTORY};
-    status = nats_client_open(&listener->client, &client, err);
-    if (status != ST_OK) {
-        free(listener);
-        return status;
-    }
+    TRY(nats_client_open(&listener->client, &client, err));
     pthread_mutex_init(&listener->mutex, NULL);
     listener->region = region;
-    pulls->listener = listener;
+    pulls->listener = TAKE(listener);
     return ST_OK;
 }
 
@@ -342,7 +327,7 @@ static enum fs_status open_pulls(const struct feed_env *env, void **out, struct 
     }
     struct observer_pulls *pulls = calloc(1, sizeof(*pulls));
     if (pulls == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     pulls->env = env;
     *out = pulls;
@@ -358,9 +343,8 @@ static void stop_pulls(void *context)
 
 static void close_pulls(void *context)
 {
-    struct observer_pulls *pulls = context;
+    AUTO_FREE struct observer_pulls *pulls = context;
     observe_logins_close(pulls->logins);
-    free(pulls);
 }
 
 static const struct session_feed feed_pulls = {

@@ -21,9 +21,8 @@ static void postpone(struct observer_repair *self, const struct job_env *env)
     self->due_mono_ns = clock_mono_ns() + env->config->copies.repair_interval_ns;
 }
 
-static enum fs_status open_repair(void *state, const struct job_env *env, struct err *err)
+static enum fs_status open_repair(void *state, const struct job_env *env, struct err *)
 {
-    (void)err;
     postpone(state, env);
     return ST_OK;
 }

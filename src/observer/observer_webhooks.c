@@ -66,7 +66,7 @@ static void report_deliveries(struct observer_webhooks *self)
     state_store_report_webhook(session_store(self->session), problem);
 }
 
-static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_timer(struct ev_loop *, ev_timer *timer, int)
 {
     struct observer_webhooks *self = timer->data;
     const struct model *model = session_model(self->session);
@@ -78,8 +78,6 @@ static void on_timer(struct ev_loop *loop, ev_timer *timer, int events)
     struct session_view session;
     struct state_store *store = session_store(self->session);
     const struct state_role role = store != NULL ? state_store_role(store) : (struct state_role){0};
-    (void)loop;
-    (void)events;
     view_problems(model, &problems);
     view_session(model, &session);
     struct tracker_input input = {
@@ -122,10 +120,7 @@ static enum fs_status open_webhooks(void *state, const struct job_env *env, stru
                                        .check = job_state(env, &job_check)};
     ev_timer_init(&self->timer, on_timer, 0., period_s);
     self->timer.data = self;
-    enum fs_status status = webhooks_open(&self->webhooks, config, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(webhooks_open(&self->webhooks, config, err));
     self->tracker =
         tracker_new(config->verdict.hold_ns, (struct notice_sink){self->webhooks, on_notice});
     if (self->tracker == NULL) {
