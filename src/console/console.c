@@ -97,10 +97,9 @@ static int64_t frame_due_ns(struct console *console, int64_t now_ns)
     return console->streams_mono_ns + FRAME_NS;
 }
 
-static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int events)
+static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int)
 {
     struct console *console = prepare->data;
-    (void)events;
     if (!is_stale(console) || !term_is_ready(console->term)) {
         return; /* the loop wakes again when the pending frame has been written */
     }
@@ -117,11 +116,8 @@ static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int event
 }
 
 /* Only wakes the loop; the prepare watcher then draws. */
-static void on_frame(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_frame(struct ev_loop *, ev_timer *, int)
 {
-    (void)loop;
-    (void)timer;
-    (void)events;
 }
 
 static void on_resized(void *context, int cols, int rows)
@@ -267,8 +263,8 @@ static enum fs_status start(struct console *console, struct err *err)
     draw_now(console);
     (void)term_flush(console->term);
     screen_loop_sent(&console->tty);
-    enum fs_status status = loop_queue_open(&console->loop_queue, &loop_queue, err);
-    status = status == ST_OK ? session_start(console->session, err) : status;
+    TRY(loop_queue_open(&console->loop_queue, &loop_queue, err));
+    TRY(session_start(console->session, err));
     const struct forms_host host = {.loop = console->loop,
                                     .session = console->session,
                                     .ui = console->ui,
@@ -278,8 +274,7 @@ static enum fs_status start(struct console *console, struct err *err)
                                     .context = console,
                                     .redraw = on_form_changed,
                                     .is_replaying = is_replaying};
-    return status == ST_OK && !console->options->is_wall ? forms_open(&console->forms, &host, err)
-                                                         : status;
+    return !console->options->is_wall ? forms_open(&console->forms, &host, err) : ST_OK;
 }
 
 /* If a run is active, restore the terminal and let the run finish without a screen. */
@@ -319,11 +314,10 @@ static void close_all(struct console *console)
 int console_run(const struct console_options *options)
 {
     struct err err = {0};
-    struct console *console = calloc(1, sizeof(*console));
+    AUTO_FREE struct console *console = calloc(1, sizeof(*console));
     struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
     if (console == NULL || loop == NULL) {
         fputs("farshore: no memory\n", stderr);
-        free(console);
         return 1;
     }
     console->options = options;
@@ -358,7 +352,6 @@ int console_run(const struct console_options *options)
         finish_run(console);
     }
     close_all(console);
-    free(console);
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\n", err.text);
     }

@@ -25,10 +25,8 @@ static void on_crash(int number, siginfo_t *info, void *context);
 static struct sigaction before[CRASHES];
 static char crash_stack[64 * 1024];
 
-static void on_crash(int number, siginfo_t *info, void *context)
+static void on_crash(int number, siginfo_t *, void *)
 {
-    (void)info;
-    (void)context;
     term_restore_from_signal();
     for (size_t i = 0; i < CRASHES; i++) {
         if (crash_numbers[i] == number) {

@@ -62,12 +62,11 @@ static void run_child(struct export_command *export)
                                      .timeout_ns = TIMEOUT_NS,
                                      .max_output_bytes = OUTPUT_BYTES,
                                      .is_stopping = &export->is_stopping};
-    struct subprocess_result result;
+    AUTO(subprocess_result_end) struct subprocess_result result = {0};
     if (subprocess_run(&child, &result, &export->err) == ST_REFUSED && result.errors.length > 0) {
         take_error(export, result.errors.text);
     }
     export->exit_status = result.exit_status;
-    subprocess_result_end(&result);
 }
 
 static void run_export(void *context)

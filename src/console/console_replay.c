@@ -41,11 +41,10 @@ static void show_message(void *context, enum severity severity, const char *text
 }
 
 /* A mark can only be appended at the present time, so its text starts with the replayed time. */
-static void mark(void *context, uint64_t seq, int64_t at_ns, const char *note)
+static void mark(void *context, uint64_t, int64_t at_ns, const char *note)
 {
     char clock[DURATION_TEXT_BYTES];
     char text[512];
-    (void)seq;
     (void)time_print_clock(clock, at_ns);
     (void)snprintf(text, sizeof(text), "%s%s%.400s", clock, note[0] != '\0' ? ": " : "", note);
     console_mark(context, text);
@@ -123,11 +122,9 @@ static void wake_later(struct console *console)
     }
 }
 
-static void on_time(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_time(struct ev_loop *, ev_timer *timer, int)
 {
     struct console *console = timer->data;
-    (void)loop;
-    (void)events;
     if (console->replay != NULL && replay_advance(console->replay, clock_mono_ns())) {
         console->wants_draw = true;
     }

@@ -38,11 +38,8 @@ static void send_status(const char *message)
     }
 }
 
-static void on_watchdog(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_watchdog(struct ev_loop *, ev_timer *, int)
 {
-    (void)loop;
-    (void)timer;
-    (void)events;
     send_status("WATCHDOG=1");
 }
 

@@ -47,7 +47,7 @@ static void send_lines(struct plain *plain)
     }
 }
 
-static void on_first_report(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_first_report(struct ev_loop *, ev_timer *timer, int)
 {
     static const char *const words[] = {"OK", "WARNING", "CRITICAL", "UNKNOWN"};
     static const enum severity severities[] = {SEV_OK, SEV_WARN, SEV_CRIT, SEV_UNKNOWN};
@@ -56,8 +56,6 @@ static void on_first_report(struct ev_loop *loop, ev_timer *timer, int events)
     int64_t at_ns = model_at_ns(model);
     char why[VIEW_REASON_BYTES * 2];
     char text[VIEW_REASON_BYTES * 2 + 64];
-    (void)loop;
-    (void)events;
     struct strbuf *out = &plain->out.text;
     plain_lines_print(&plain->lines, model, out);
     plain_state_print(model, out);
@@ -68,21 +66,17 @@ static void on_first_report(struct ev_loop *loop, ev_timer *timer, int events)
     send_lines(plain);
 }
 
-static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int events)
+static void on_before_sleep(struct ev_loop *, ev_prepare *prepare, int)
 {
     struct plain *plain = prepare->data;
-    (void)loop;
-    (void)events;
     if (plain_out_is_free(&plain->out)) {
         plain_lines_print(&plain->lines, session_model(plain->session), &plain->out.text);
     }
     send_lines(plain);
 }
 
-static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_signal(struct ev_loop *loop, ev_signal *, int)
 {
-    (void)signal;
-    (void)events;
     ev_break(loop, EVBREAK_ALL);
 }
 

@@ -62,29 +62,23 @@ static void wake_later(struct replay_console *console)
     }
 }
 
-static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int events)
+static void on_before_sleep(struct ev_loop *, ev_prepare *prepare, int)
 {
     struct replay_console *console = prepare->data;
-    (void)loop;
-    (void)events;
     if (console->wants_draw && term_is_ready(console->term)) {
         draw(console);
     }
     wake_later(console);
 }
 
-static void on_run(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_run(struct ev_loop *, ev_timer *timer, int)
 {
     struct replay_console *console = timer->data;
-    (void)loop;
-    (void)events;
     console->wants_draw = replay_advance(console->replay, clock_mono_ns()) || console->wants_draw;
 }
 
-static void on_message_due(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_message_due(struct ev_loop *, ev_timer *timer, int)
 {
-    (void)loop;
-    (void)events;
     ((struct replay_console *)timer->data)->wants_draw = true;
 }
 
@@ -200,10 +194,7 @@ static enum fs_status open_screen(struct replay_console *console, struct err *er
                                 .has_title = true,
                                 .has_mouse = options->mouse,
                                 .theme = &console->theme};
-    enum fs_status status = term_create(&term, &console->term, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(term_create(&term, &console->term, err));
     struct ui_options ui = {.theme = &console->theme,
                             .keymap = &console->keymap,
                             .commands = commands,
@@ -238,11 +229,10 @@ static void start(struct replay_console *console)
 int replay_run(const struct replay_options *options)
 {
     struct err err = {.status = ST_OK};
-    struct replay_console *console = calloc(1, sizeof(*console));
+    AUTO_FREE struct replay_console *console = calloc(1, sizeof(*console));
     struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
     if (console == NULL || loop == NULL) {
         fputs("farshore: no memory\n", stderr);
-        free(console);
         return 1;
     }
     console->options = options;
@@ -266,7 +256,6 @@ int replay_run(const struct replay_options *options)
     ui_destroy(console->ui);
     replay_close(console->replay);
     ev_loop_destroy(loop);
-    free(console);
     if (has_no_screen) {
         fprintf(stderr, "farshore: %s: printing one line for each change (--plain)\n", err.text);
         return replay_plain(options);

@@ -17,10 +17,8 @@
 
 #define FOLLOW_MS 250
 
-static void print_message(void *context, enum severity severity, const char *text)
+static void print_message(void *, enum severity, const char *text)
 {
-    (void)context;
-    (void)severity;
     fprintf(stderr, "farshore: %s\n", text);
 }
 
@@ -58,7 +56,9 @@ static enum fs_status next_event(struct player *player, bool is_followed, struct
     while (status == ST_END && is_followed) {
         (void)poll(NULL, 0, FOLLOW_MS);
         status = player_follow(player, err);
-        status = status == ST_OK ? player_next(player, NULL, err) : status;
+        if (status == ST_OK) {
+            status = player_next(player, NULL, err);
+        }
     }
     return status;
 }
@@ -95,8 +95,7 @@ int replay_plain(const struct replay_options *options)
         fprintf(stderr, "farshore: %s\n", err.text);
         return 1;
     }
-    struct strbuf out;
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     if (options->at != NULL) {
         begin_late(replay_model(replay), &lines, &out);
     }
@@ -104,7 +103,6 @@ int replay_plain(const struct replay_options *options)
         status = next_event(replay->player, options->is_followed, &err);
         lines.printed = player_lines_before(replay->player);
     }
-    strbuf_destroy(&out);
     print_problems(player_recording(replay->player));
     replay_close(replay);
     if (status != ST_OK && status != ST_END) {

@@ -31,29 +31,23 @@ static void arm_input_timeout(struct screen_loop *screen)
     }
 }
 
-static void on_input_timeout(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_input_timeout(struct ev_loop *, ev_timer *timer, int)
 {
     struct screen_loop *screen = timer->data;
-    (void)loop;
-    (void)events;
     ui_input_timeout(screen->ui, screen->hooks.model(screen->hooks.context));
     screen->hooks.redraw(screen->hooks.context);
     arm_input_timeout(screen);
 }
 
-static void on_woken(struct ev_loop *loop, ev_check *check, int events)
+static void on_woken(struct ev_loop *, ev_check *check, int)
 {
     struct screen_loop *screen = check->data;
-    (void)loop;
-    (void)events;
     screen->woken_mono_ns = clock_mono_ns();
 }
 
-static void on_sleeping(struct ev_loop *loop, ev_prepare *prepare, int events)
+static void on_sleeping(struct ev_loop *, ev_prepare *prepare, int)
 {
     struct screen_loop *screen = prepare->data;
-    (void)loop;
-    (void)events;
     screen->last_turn_ns = clock_mono_ns() - screen->woken_mono_ns;
 }
 
@@ -63,11 +57,10 @@ static int64_t input_wait_ns(const struct screen_loop *screen)
     return screen->last_turn_ns + clock_mono_ns() - screen->woken_mono_ns;
 }
 
-static void on_readable(struct ev_loop *loop, ev_io *io, int events)
+static void on_readable(struct ev_loop *loop, ev_io *io, int)
 {
     struct screen_loop *screen = io->data;
     char bytes[4096];
-    (void)events;
     long count = term_read(screen->term, bytes, sizeof(bytes));
     if (count < 0) {
         screen->ended_by = SIGHUP; /* the terminal is gone */
@@ -84,10 +77,9 @@ static void on_readable(struct ev_loop *loop, ev_io *io, int events)
     screen_loop_sent(screen);
 }
 
-static void on_writable(struct ev_loop *loop, ev_io *io, int events)
+static void on_writable(struct ev_loop *loop, ev_io *io, int)
 {
     struct screen_loop *screen = io->data;
-    (void)events;
     if (term_flush(screen->term) == ST_IO) {
         screen->ended_by = SIGHUP;
         ev_break(loop, EVBREAK_ALL);
@@ -108,10 +100,9 @@ static void take_size(struct screen_loop *screen)
     screen->hooks.redraw(screen->hooks.context);
 }
 
-static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_signal(struct ev_loop *loop, ev_signal *signal, int)
 {
     struct screen_loop *screen = signal->data;
-    (void)events;
     switch (signal->signum) {
     case SIGWINCH:
         take_size(screen);

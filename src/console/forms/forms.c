@@ -27,10 +27,9 @@ static bool needs_timer(const struct forms *forms)
            forms->unfinished.is_wanted || forms->unfinished.wants_form;
 }
 
-static void on_second(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_second(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct forms *forms = timer->data;
-    (void)events;
     arm_second(forms);
     run_find_unfinished(forms);
     if (forms->form == OPEN_FORM_PLAN && !fact_query_start(forms)) {
@@ -64,10 +63,9 @@ void forms_dismiss(struct forms *forms, enum severity severity, const char *why)
 
 /* ---- refresh ---- */
 
-static void on_run_refresh(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_run_refresh(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct forms *forms = timer->data;
-    (void)events;
     if (turn_defers(loop, &forms->run_waits)) {
         ev_timer_set(timer, 0., 0.);
         ev_timer_start(loop, timer);
@@ -157,12 +155,9 @@ void forms_on_danger(struct forms *forms, enum action action, const char *words)
 
 static void copy_plan(struct forms *forms)
 {
-    struct strbuf text;
-
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     ui_form_report(&forms->shown, &text);
     ui_copy(forms->host.ui, text.text);
-    strbuf_destroy(&text);
 }
 
 static void choose_in_plan(struct forms *forms, char key)
@@ -226,7 +221,7 @@ enum fs_status forms_open(struct forms **out, const struct forms_host *host, str
 {
     struct forms *forms = *out = calloc(1, sizeof(*forms));
     if (forms == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     forms->host = *host;
     strbuf_init(&forms->reasons, alloc_heap());

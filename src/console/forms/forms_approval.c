@@ -133,10 +133,9 @@ static void on_decision_sent(void *context)
     struct forms *forms = context;
     struct approval_form *approval = &forms->approval;
     enum severity severity = approval->status == ST_OK ? SEV_OK : SEV_WARN;
-    struct strbuf text;
 
     end_worker(forms);
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (approval->status == ST_OK) {
         strbuf_printf(&text, "%s was ", approval->request.step);
         approval_put_decision(&approval->decision, &text);
@@ -149,7 +148,6 @@ static void on_decision_sent(void *context)
     }
     session_note(forms->host.session, severity, "approval", text.text);
     ui_show_message(forms->host.ui, severity, text.text);
-    strbuf_destroy(&text);
     forms->host.redraw(forms->host.context);
 }
 

@@ -213,13 +213,12 @@ static void open_logins(void *context)
 
     arming->status = operator_open(&arming->handed, &options, &arming->err);
     if (arming->status == ST_OK) {
-        struct api_reply reply = {0};
+        API_REPLY(reply);
         const struct api_request request = {.subject = SYS_USER_INFO, .wait_ns = USER_INFO_WAIT_NS};
         if (api_read(operator_api(arming->handed), &request, &reply, NULL) == ST_OK &&
             reply.outcome == OUTCOME_OK) {
             take_identity(&reply.body, arming);
         }
-        api_reply_end(&reply);
     }
 }
 

@@ -168,18 +168,16 @@ void planning_toggle_names(struct forms *forms)
 void planning_take_offer(struct forms *forms)
 {
     struct planning *planning = &forms->planning;
-    struct strbuf words;
 
     if (!planning->has_pages || planning->offered == NULL) {
         return;
     }
-    strbuf_init(&words, alloc_heap());
+    TEXT_BUF(words);
     STRBUF_PUT(&words, "except ", planning->offered, " ", planning->words);
     if (!words.has_failed && words.length < sizeof(planning->words)) {
         text_copy(planning->words, sizeof(planning->words), words.text);
         begin_form(forms);
     }
-    strbuf_destroy(&words);
 }
 
 void planning_continue(struct forms *forms, const struct run_view *run)
@@ -187,10 +185,9 @@ void planning_continue(struct forms *forms, const struct run_view *run)
     const struct console_run *last = &forms->current;
     const struct plan_request *request = &last->ask.asked.request;
     const char *from = run->from, *to = run->to;
-    struct strbuf words;
 
     run_switch_route(run->verb, &from, &to);
-    strbuf_init(&words, alloc_heap());
+    TEXT_BUF(words);
     STRBUF_PUT(&words, "except ", run->except, " ");
     /* A run that this console confirmed keeps its other options. */
     bool is_own = forms->current.place == RUN_HERE && text_equal(last->sentence, run->sentence) &&
@@ -207,7 +204,6 @@ void planning_continue(struct forms *forms, const struct run_view *run)
     } else {
         forms_on_danger(forms, action_by_name(run->verb), words.text);
     }
-    strbuf_destroy(&words);
 }
 
 /* ---- the worker ---- */

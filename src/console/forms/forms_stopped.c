@@ -225,12 +225,9 @@ static void start_journal_job(struct forms *forms, const char *run, enum run_key
 
 static void copy_report(struct forms *forms)
 {
-    struct strbuf text;
-
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     run_form_report(session_model(forms->host.session), forms->current.place, &text);
     ui_copy(forms->host.ui, text.text);
-    strbuf_destroy(&text);
 }
 
 /* Copy the local run's id, as the model may free its string. Returns false if there is no run. */

@@ -192,9 +192,7 @@ static void add_progress(const struct tail_progress *progress, struct ui_form *f
 /* The lines of `farshore plan`, before the streams and the steps. */
 static void add_details(const struct plan *plan, struct ui_form *form)
 {
-    struct strbuf text;
-
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     plan_tails_text(plan, &text);
     size_t count = form->line_count;
     for (char *rest = text.length > 0 ? text.text : NULL; rest != NULL;) {
@@ -208,7 +206,6 @@ static void add_details(const struct plan *plan, struct ui_form *form)
         memmove(&form->lines[1], &form->lines[0], (form->line_count - 1) * sizeof(last));
         form->lines[0] = last;
     }
-    strbuf_destroy(&text);
 }
 
 void tail_lines_add(const struct tail_progress *progress, const struct plan *plan,

@@ -63,8 +63,7 @@ static void put_console_remedy(const struct plan *plan, const char *text, struct
 void guard_lines_remedy(const struct plan *plan, const struct guard_finding *finding,
                         struct ui_form *out)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (finding->console_remedy != NULL) {
         put_console_remedy(plan, finding->console_remedy, &text);
     } else {
@@ -73,7 +72,6 @@ void guard_lines_remedy(const struct plan *plan, const struct guard_finding *fin
     if (text.length > 0) {
         ui_form_add(out, SEV_INFO, "What to do", "", -1, text.text);
     }
-    strbuf_destroy(&text);
 }
 
 static struct ui_form_line head_of(const struct guard_finding *finding)
@@ -117,8 +115,7 @@ static void add_group(const struct plan *plan, const struct guard_report *report
 {
     uint32_t size = guard_group_size(report, first);
     uint32_t shown = size > GROUP_SHOWN ? 1 : size;
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (uint32_t i = 0, at = first; i < shown; i++, at = guard_group_next(report, at)) {
         const struct guard_finding *finding = &report->rows[at];
         const struct ui_form_line head = head_of(finding);
@@ -134,30 +131,26 @@ static void add_group(const struct plan *plan, const struct guard_report *report
             guard_lines_remedy(plan, finding, out);
         }
     }
-    strbuf_destroy(&text);
 }
 
 /* Name the streams of a group that add_group() has only counted. */
-static void add_subjects(const struct plan *plan, const struct guard_report *report, uint32_t first,
+static void add_subjects(const struct plan *, const struct guard_report *report, uint32_t first,
                          struct ui_form *out)
 {
     const struct guard_finding *finding = &report->rows[first];
     struct ui_form_line head = head_of(finding);
     uint32_t size = guard_group_size(report, first);
-    struct strbuf text;
-    (void)plan;
     if (size <= GROUP_SHOWN || finding->reason.subject == NULL || head.severity == SEV_OK ||
         out->line_count >= FORM_LINES - LINES_FOR_REST) {
         return;
     }
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_printf(&text, "all %u:", size);
     put_subjects(report, first,
                  (FORM_LINES - LINES_FOR_REST - out->line_count) * (sizeof(head.text) * 3 / 4),
                  &text);
     head.age_ns = -1;
     ui_form_add_text(out, &head, text.text);
-    strbuf_destroy(&text);
 }
 
 typedef void group_fn(const struct plan *plan, const struct guard_report *report, uint32_t first,

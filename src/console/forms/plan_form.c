@@ -28,8 +28,7 @@
 
 static void describe_loss(const struct loss_view *loss, char *out, size_t out_bytes)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_put(&text, "loses ");
     plan_put_range(loss->low, loss->high, &text);
     strbuf_put(&text, loss->low == 1 && loss->high <= 1 ? " message" : " messages");
@@ -38,7 +37,6 @@ static void describe_loss(const struct loss_view *loss, char *out, size_t out_by
     }
     text_copy(out, out_bytes,
               loss->is_known ? text.text : "loss UNKNOWN: too few samples of the origin");
-    strbuf_destroy(&text);
 }
 
 /* Describe what the plan does with an old origin whose mirror is already promoted. */
@@ -70,9 +68,7 @@ static void describe_relocated(const struct plan *plan, const struct plan_stream
 /* Add a line for each of the first `most` DNS records: its new target, or why it stays as is. */
 static void add_dns_records(const struct plan *plan, uint32_t most, struct ui_form *out)
 {
-    struct strbuf text;
-
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (uint32_t i = 0; i < plan->lead_count && i < most; i++) {
         const struct plan_lead *lead = &plan->leads[i];
         strbuf_reset(&text);
@@ -95,7 +91,6 @@ static void add_dns_records(const struct plan *plan, uint32_t most, struct ui_fo
         ui_form_add(out, lead->lack != NULL || lead->has_restore_warning ? SEV_WARN : SEV_INFO,
                     "DNS", "", most == UINT32_MAX ? lead->age_ns : -1, text.text);
     }
-    strbuf_destroy(&text);
 }
 
 /* List the objects that a Kubernetes verb changes; readiness waits are on the steps page. */
@@ -104,9 +99,8 @@ static void add_objects(const struct plan *plan, struct ui_form *out)
     const struct kube_plan *kube = plan->kube;
     uint32_t waits = kube_plan_count(plan, DO_KUBE_READY) + kube_plan_count(plan, DO_KUBE_VERIFY);
     uint32_t count = kube->action_count - (waits < kube->action_count ? waits : 0);
-    struct strbuf text;
 
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (uint32_t i = 0; i < count && i < OBJECTS_SHOWN; i++) {
         strbuf_reset(&text);
         strbuf_printf(&text, "%s: %s", kube->actions[i].object, kube->actions[i].change);
@@ -115,20 +109,17 @@ static void add_objects(const struct plan *plan, struct ui_form *out)
         }
         ui_form_add(out, SEV_INFO, i == 0 ? "Changes" : "", "", -1, text.text);
     }
-    strbuf_destroy(&text);
 }
 
 static void add_naming(const struct plan_stream *stream, struct ui_form *out)
 {
     const struct plan_naming *naming = &stream->naming;
-    struct strbuf words;
-    strbuf_init(&words, alloc_heap());
+    TEXT_BUF(words);
     plan_naming_words(stream, &words);
     if (words.length > 0) {
         bool is_harmless = plan_naming_lost(naming) == 0 && naming->stays_down == NULL;
         ui_form_add(out, is_harmless ? SEV_INFO : SEV_WARN, "", "", -1, words.text);
     }
-    strbuf_destroy(&words);
 }
 
 static void describe_stream(const struct plan *plan, const struct plan_stream *stream, char *text,
@@ -166,9 +157,7 @@ static void describe_stream(const struct plan *plan, const struct plan_stream *s
 static void add_named(struct ui_form_line head, const char *name, const char *text,
                       struct ui_form *out)
 {
-    struct strbuf line;
-
-    strbuf_init(&line, alloc_heap());
+    TEXT_BUF(line);
     if (name != NULL && strlen(name) > TITLE_BYTES) {
         STRBUF_PUT(&line, name, ": ");
     } else {
@@ -176,7 +165,6 @@ static void add_named(struct ui_form_line head, const char *name, const char *te
     }
     strbuf_put(&line, text);
     ui_form_add_text(out, &head, line.text);
-    strbuf_destroy(&line);
 }
 
 static void add_stream(const struct plan *plan, const struct plan_stream *stream,
@@ -249,9 +237,7 @@ static void add_streams(const struct plan *plan, struct ui_form *out)
 /* List the steps. A step's request is omitted if the form would then lack room for later steps. */
 static void add_steps(const struct plan *plan, struct ui_form *out)
 {
-    struct strbuf text;
-
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     /* One step beyond the form's end makes its last line say that there are more. */
     for (uint32_t i = 0; i < plan->step_count && i <= FORM_LINES; i++) {
         const struct plan_step *step = &plan->steps[i];
@@ -280,7 +266,6 @@ static void add_steps(const struct plan *plan, struct ui_form *out)
             ui_form_add(out, SEV_INFO, "", "", -1, text.text);
         }
     }
-    strbuf_destroy(&text);
 }
 
 struct summary_form {
@@ -320,7 +305,6 @@ static void add_summary_row(void *context, const struct summary_row *row)
     const struct plan *plan = summary->plan;
     struct ui_form *form = summary->form;
     struct ui_form_line head = {.severity = row->severity, .age_ns = -1};
-    struct strbuf text;
 
     if (row->kind == SUMMARY_DETAIL) {
         return;
@@ -332,7 +316,7 @@ static void add_summary_row(void *context, const struct summary_row *row)
         add_blank(form);
     }
     summary->last = row->kind;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (row->kind == SUMMARY_NAMES && plan_has_names_choice(plan)) {
         STRBUF_PUT(&text, plan->keeps_names ? "[x] " : "[ ] ", row->text, " (^N)");
     } else if (row->kind == SUMMARY_OFFER) {
@@ -346,7 +330,6 @@ static void add_summary_row(void *context, const struct summary_row *row)
     head.severity = is_hold ? SEV_WARN : head.severity;
     text_copy(head.mark, sizeof(head.mark), is_hold ? "WAIT" : row->label);
     ui_form_add_text(form, &head, text.text);
-    strbuf_destroy(&text);
     if (row->kind == SUMMARY_STOP) {
         guard_lines_remedy(plan, row->finding, form);
     } else if (row->kind == SUMMARY_CHECKS) {
@@ -425,11 +408,9 @@ static void set_title(const struct plan *plan, struct ui_form *out)
     } else if (verb_has(plan->verb, VERB_RETURNS_HOME)) {
         (void)snprintf(rest, room, " of %.24s from %.24s%s", from, to, streams);
     } else {
-        struct strbuf direction;
-        strbuf_init(&direction, alloc_heap());
+        TEXT_BUF(direction);
         plan_direction(plan, &direction);
         (void)snprintf(rest, room, " %.70s%s", direction.text, streams);
-        strbuf_destroy(&direction);
     }
 }
 
@@ -437,9 +418,7 @@ static void set_title(const struct plan *plan, struct ui_form *out)
 static void set_locked(const struct plan *plan, const struct guard_report *report,
                        const struct guard_finding *obstacle, struct ui_form *out)
 {
-    struct strbuf ids;
-
-    strbuf_init(&ids, alloc_heap());
+    TEXT_BUF(ids);
     for (uint32_t i = 0; i < report->count; i++) {
         const struct guard_finding *row = &report->rows[i];
         if (row->state == GUARD_STOP && row->is_waivable) {
@@ -469,7 +448,6 @@ static void set_locked(const struct plan *plan, const struct guard_report *repor
             "the check \"%.30s\" failed; to accept that, press ESC and type :%.13s waive %.80s",
             obstacle->title, verb, ids.text);
     }
-    strbuf_destroy(&ids);
 }
 
 void plan_form(const struct plan *plan, const struct guard_report *report, const char *phrase,

@@ -14,11 +14,10 @@
 
 static void remember_reasons(struct plan_job *job, const struct guard_report *report)
 {
-    struct guard_accepted accepted = {.alloc = alloc_heap()};
+    AUTO(guard_accepted_end) struct guard_accepted accepted = {.alloc = alloc_heap()};
     guard_accepted_add(&accepted, job->model, report);
     strbuf_reset(&job->reasons);
     guard_accepted_print(&accepted, &job->reasons);
-    guard_accepted_end(&accepted);
 }
 
 static void write_pages(struct plan_job *job, const struct guard_report *report, const char *phrase)
@@ -39,10 +38,9 @@ static void write_pages(struct plan_job *job, const struct guard_report *report,
 /* The guards are shown as they will be once the phrase is typed, so only what else blocks the plan remains. */
 static void make_form(struct plan_job *job)
 {
-    struct guard_report report;
-    struct strbuf phrase;
+    AUTO(guard_report_end) struct guard_report report = {0};
 
-    strbuf_init(&phrase, alloc_heap());
+    TEXT_BUF(phrase);
     guard_evaluate(job->model, &job->facts, job->plan, GUARD_ALL, alloc_heap(), &report);
     short_phrase(job->plan, &report, GUARD_WARN, &phrase);
     short_phrase_confirm(job->plan, &report, phrase.text);
@@ -51,8 +49,6 @@ static void make_form(struct plan_job *job)
     free(job->offered);
     job->offered = report.offer.except != NULL ? strdup(report.offer.except) : NULL;
     write_pages(job, &report, phrase.has_failed ? "" : phrase.text);
-    guard_report_end(&report);
-    strbuf_destroy(&phrase);
 }
 
 void plan_job_run(struct plan_job *job)

@@ -88,12 +88,11 @@ static void add_step(const struct model *model, enum run_place place, uint32_t i
                      bool is_in_phase, struct ui_form *out)
 {
     struct run_step_view step;
-    struct strbuf text;
     char number[NUMBER_TEXT_BYTES];
 
     view_run_step(model, place, index, &step);
     const char *state = name_of(&names_act_step_state, step.state);
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (is_in_phase && step.state != ACT_STEP_RUNNING) {
         strbuf_printf(&text, "%s: ", state);
     }
@@ -101,7 +100,6 @@ static void add_step(const struct model *model, enum run_place place, uint32_t i
     (void)snprintf(number, sizeof(number), is_in_phase ? "  step %u" : "%u", index + 1);
     ui_form_add(out, severity_of(step.state), is_in_phase ? number : state,
                 is_in_phase ? "" : number, -1, text.text);
-    strbuf_destroy(&text);
 }
 
 /* The step that is running or will run next; run->known if all are done. */
@@ -158,14 +156,13 @@ static void add_phase(const struct phase_total *progress, bool is_running, struc
                                 : progress->done == progress->steps ? ACT_STEP_DONE
                                                                     : ACT_STEP_NOT_STARTED;
     struct ui_form_line head = {.severity = severity_of(state), .age_ns = -1};
-    struct strbuf text;
 
     head.is_minor = state == ACT_STEP_NOT_STARTED && progress->done == 0;
     text_copy(head.mark, sizeof(head.mark),
               state == ACT_STEP_NOT_STARTED && progress->done > 0
                   ? (is_running ? "RUNNING" : "PARTLY DONE")
                   : name_of(&names_act_step_state, state));
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     text_copy(head.title, sizeof(head.title), progress->label);
     put_share(progress->done, progress->steps, &text);
     if (progress->running > 1) {
@@ -175,7 +172,6 @@ static void add_phase(const struct phase_total *progress, bool is_running, struc
         strbuf_printf(&text, "; %lld failed or unsure, ^R lists all", (long long)failed);
     }
     ui_form_add_text(out, &head, text.text);
-    strbuf_destroy(&text);
 }
 
 static void add_phases(const struct model *model, enum run_place place, const struct run_view *run,
@@ -230,8 +226,7 @@ static void set_title(const struct run_view *run, uint32_t present, struct ui_fo
     int chars =
         (TITLE_CHARS - (int)(strlen(verb) + strlen(state) + strlen(at) + strlen("  ->   ")));
     char from[NAME_FIT_BYTES], to[NAME_FIT_BYTES];
-    struct strbuf title;
-    strbuf_init(&title, alloc_heap());
+    TEXT_BUF(title);
     strbuf_put(&title, verb);
     if (run_has_route(run->verb)) {
         int from_chars = chars - least(chars / 2, strlen(regions[1]));
@@ -241,7 +236,6 @@ static void set_title(const struct run_view *run, uint32_t present, struct ui_fo
     }
     STRBUF_PUT(&title, "  ", state, at);
     text_copy(out->title, sizeof(out->title), title.text);
-    strbuf_destroy(&title);
 }
 
 /* The start is known to the second, from the run's id, so a resumed run's time includes its pauses. */
@@ -296,10 +290,9 @@ static bool find_cause(const struct model *model, enum run_place place, const st
 static void add_failed_streams(const struct model *model, enum run_place place,
                                const struct run_view *run, struct ui_form *out)
 {
-    struct strbuf text;
     const char *last = "";
     size_t count = 0, last_length = 0;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     for (uint32_t i = 0; i < run->known; i++) {
         struct run_step_view step;
         size_t length = 0;
@@ -321,23 +314,20 @@ static void add_failed_streams(const struct model *model, enum run_place place,
     if (count > 0) {
         ui_form_add(out, SEV_WARN, count == 1 ? "Stream" : "Streams", "", -1, text.text);
     }
-    strbuf_destroy(&text);
 }
 
 /* Add a row with at most so many words of the text. */
 static void add_words(const char *mark, enum severity severity, const char *text, int words,
                       struct ui_form *out)
 {
-    struct strbuf row;
     const char *end = text;
     for (; words > 0 && *end != '\0'; words--) {
         end += strspn(end, " ");
         end += strcspn(end, " ");
     }
-    strbuf_init(&row, alloc_heap());
+    TEXT_BUF(row);
     strbuf_printf(&row, "%.*s%s", (int)(end - text), text, *end != '\0' ? "… (^R)" : "");
     ui_form_add(out, severity, mark, "", -1, row.text);
-    strbuf_destroy(&row);
 }
 
 /* The remarks that follow the cause in the run's text, without the list of the other streams. */
@@ -357,12 +347,11 @@ static void add_cause(const struct model *model, enum run_place place, const str
                       struct ui_form *out)
 {
     struct run_step_view step;
-    struct strbuf text;
     size_t length = 0;
     bool has_step = find_cause(model, place, run, &step);
     const char *found = has_step && run->text != NULL ? strstr(run->text, step.text) : NULL;
     bool is_apart = found != NULL || (has_step && run->text == NULL);
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (is_apart && run_stream_of(step.id, &length) == NULL) {
         STRBUF_PUT(&text, step.title, ": ");
     }
@@ -378,7 +367,6 @@ static void add_cause(const struct model *model, enum run_place place, const str
     if (text.length > 0) {
         add_words("Effect", SEV_WARN, text.text, EFFECT_WORDS, out);
     }
-    strbuf_destroy(&text);
 }
 
 /* ---- the whole form ---- */
@@ -396,12 +384,11 @@ static void add_state(const struct run_view *run, bool is_brief, struct ui_form 
                                               : "";
     struct ui_form_line head = {
         .severity = severities[run->state], .age_ns = -1, .done = run->done, .total = run->steps};
-    struct strbuf text;
 
     bool has_caveat = rest[0] != '\0' || outcome_counts_read(run->counts, run->text).left_out > 0;
     head.severity = run->state == ACT_DONE && has_caveat ? SEV_WARN : head.severity;
     text_copy(head.mark, sizeof(head.mark), name_of(&names_act_state, run->state));
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     put_share(run->done, run->steps, &text);
     strbuf_put(&text, " done");
     if (run->running > 1) {
@@ -423,7 +410,6 @@ static void add_state(const struct run_view *run, bool is_brief, struct ui_form 
         guard_put_number_last(rest, &text);
         ui_form_add(out, head.severity, "", "", -1, text.text);
     }
-    strbuf_destroy(&text);
 }
 
 /* The log has the median, and the worst stream's name. */

@@ -41,7 +41,8 @@ static void put_plan(const struct plan_job *job, const struct ways_view *ways, e
         .max_sequence_gap = shown->max_sequence_gap,
         .link = shown->link,
         .kube = shown->kube};
-    struct plan *plan = plan_make(job->model, &job->facts, &request, alloc_heap());
+    AUTO(plan_destroy_at) struct plan *plan =
+        plan_make(job->model, &job->facts, &request, alloc_heap());
 
     if (plan == NULL || plan->has_failed) {
         strbuf_put(out, "out of memory for its plan");
@@ -50,7 +51,6 @@ static void put_plan(const struct plan_job *job, const struct ways_view *ways, e
     } else {
         plan_summarize(plan, &(struct guard_report){.alloc = alloc_heap()}, put_cost, out);
     }
-    plan_destroy(plan);
 }
 
 static void describe(const struct plan_job *job, const struct ways_view *ways, enum way way,
@@ -59,9 +59,8 @@ static void describe(const struct plan_job *job, const struct ways_view *ways, e
     const char *name = name_of(&names_way, way);
     bool helps = ways->obstacles[way][0] == '\0';
     enum plan_verb verb;
-    struct strbuf text;
 
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (!helps) {
         STRBUF_PUT(&text, name, ": ", ways->obstacles[way]);
     } else if (way_has_verb(way, &verb)) {
@@ -74,7 +73,6 @@ static void describe(const struct plan_job *job, const struct ways_view *ways, e
     *out = (struct ui_form_line){.severity = SEV_INFO, .age_ns = -1, .is_optional = true};
     text_copy(out->mark, sizeof(out->mark), helps ? "Or" : "No help");
     text_copy(out->text, sizeof(out->text), text.text);
-    strbuf_destroy(&text);
 }
 
 /* The blank line after the plan's facts, which its warnings follow. */
