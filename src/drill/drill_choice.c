@@ -102,11 +102,9 @@ enum fs_status drill_parse_objective(struct drill_session *session, const char *
              spec != NULL && spec->key != NULL; spec++) {
             if (strcmp(spec->key, key) == 0) {
                 int64_t value = 0;
-                enum fs_status status = parse_value(spec, equals + 1, &value, err);
-                if (status == ST_OK) {
-                    drill_set_objective(&session->settings, spec->key, value);
-                }
-                return status;
+                TRY(parse_value(spec, equals + 1, &value, err));
+                drill_set_objective(&session->settings, spec->key, value);
+                return ST_OK;
             }
             size_t at = 0;
             while (at < count && strcmp(keys[at], spec->key) != 0) {

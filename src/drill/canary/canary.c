@@ -66,19 +66,18 @@ static enum fs_status run_create(struct drill *drill, struct drill_phase *phase,
 {
     struct canary *canary = drill->own;
     struct canary_progress progress;
-    enum fs_status status = remove_leftovers(canary, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(remove_leftovers(canary, err));
     canary->has_created = true;
-    status = canary_create(canary->api, right_for(canary, CANARY_STEP_CREATE), &canary->site, err);
+    enum fs_status status =
+        canary_create(canary->api, right_for(canary, CANARY_STEP_CREATE), &canary->site, err);
     if (journal_status(canary->right.journal, canary->right.step, status, err) != ST_OK) {
         return status;
     }
     drill_note(phase, "created both streams in the account %s; leftover streams deleted: %u",
                canary->account->name, canary->leftovers);
     status = canary_load_start(&canary->load, canary->api, canary->permit, &canary->site, err);
-    return status == ST_OK ? await_flow(canary, &progress, err) : status;
+    TRY(status);
+    return await_flow(canary, &progress, err);
 }
 
 static enum fs_status move(struct drill *drill, struct drill_phase *phase, const char *from,
@@ -87,11 +86,8 @@ static enum fs_status move(struct drill *drill, struct drill_phase *phase, const
     struct canary *canary = drill->own;
     struct canary_progress progress;
     canary_load_reset_gaps(canary->load);
-    enum fs_status status = canary_move(drill, phase, from, to, err);
-    status = status == ST_OK ? await_flow(canary, &progress, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(canary_move(drill, phase, from, to, err));
+    TRY(await_flow(canary, &progress, err));
     if (progress.write_gap_ns > canary->write_gap_ns) {
         canary->write_gap_ns = progress.write_gap_ns;
     }
@@ -123,10 +119,7 @@ static enum fs_status run_audit(struct drill *drill, struct drill_phase *phase, 
 {
     struct canary *canary = drill->own;
     const struct canary_counts *counts = &canary->counts;
-    enum fs_status status = canary_load_audit(canary->load, &canary->counts, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(canary_load_audit(canary->load, &canary->counts, err));
     const struct drill_measurement rows[] = {
         {.name = "acknowledged", .value = counts->acked, .better = DRILL_NEITHER},
         {.name = "publish retries", .value = counts->resent, .better = DRILL_NEITHER},
@@ -180,13 +173,18 @@ static void close_all(struct canary *canary, bool has_passed, const char *text)
     *canary = (struct canary){0};
 }
 
+static enum fs_status confirm_and_scan(struct drill *drill, struct canary *canary, struct err *err)
+{
+    TRY(canary_preflight(canary, drill->settings, err));
+    TRY(canary_confirm(canary, drill->settings->options, err));
+    return canary_scan(canary, err);
+}
+
 static enum fs_status prepare(struct drill *drill, struct err *err)
 {
     struct canary *canary = drill->own;
     struct drill_report *report = drill->report;
-    enum fs_status status = canary_preflight(canary, drill->settings, err);
-    status = status == ST_OK ? canary_confirm(canary, drill->settings->options, err) : status;
-    status = status == ST_OK ? canary_scan(canary, err) : status; /* again, under the lock */
+    enum fs_status status = confirm_and_scan(drill, canary, err); /* again, under the lock */
     if (status != ST_OK) {
         close_all(canary, false, err->text);
         return status;
@@ -211,12 +209,10 @@ static void store_result(struct drill *drill)
     text_copy(result.run, sizeof(result.run), canary->run);
     text_copy(result.operator_, sizeof(result.operator_), canary->user);
     text_copy(result.account, sizeof(result.account), canary->account->name);
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     canary_result_print(&result, &body);
     enum fs_status status = canary_store_result(canary->root, right_for(canary, CANARY_STEP_STORE),
                                                 CANARY_RESULT_SUBJECT, &body, &err);
-    strbuf_destroy(&body);
     if (journal_status(canary->right.journal, canary->right.step, status, &err) != ST_OK) {
         drill_conclude(drill->report, "`farshore check` may not show this rehearsal: %s.",
                        err.text);

@@ -66,12 +66,10 @@ static enum fs_status make_permit(struct canary *canary, const struct options *o
         typed[strcspn(typed, "\r\n")] = '\0';
         grounds.typed = typed;
     }
-    enum fs_status status = permit_make(&canary->permit, &grounds, err);
-    if (status == ST_OK) {
-        permit_limit_to_canary(canary->permit);
-        canary->right.permit = canary->permit;
-    }
-    return status;
+    TRY(permit_make(&canary->permit, &grounds, err));
+    permit_limit_to_canary(canary->permit);
+    canary->right.permit = canary->permit;
+    return ST_OK;
 }
 
 static enum fs_status open_journal(struct canary *canary, const struct options *options,
@@ -94,11 +92,9 @@ static enum fs_status open_journal(struct canary *canary, const struct options *
     if (!state_folder("canary", parent, sizeof(parent))) {
         return err_set(err, ST_IO, "no directory for the journal: set XDG_STATE_HOME or HOME");
     }
-    enum fs_status status =
-        path_join(canary->folder, sizeof(canary->folder), parent, canary->run, err);
-    return status == ST_OK ? journal_begin(&canary->right.journal, canary->folder, &head, steps,
-                                           ARRAY_COUNT(steps), err)
-                           : status;
+    TRY(path_join(canary->folder, sizeof(canary->folder), parent, canary->run, err));
+    return journal_begin(&canary->right.journal, canary->folder, &head, steps, ARRAY_COUNT(steps),
+                         err);
 }
 
 /* The lock of a rehearsal that was just killed looks alive for a few seconds. */
@@ -120,17 +116,12 @@ static void await_other_rehearsal(const struct canary *canary)
 
 enum fs_status canary_confirm(struct canary *canary, const struct options *options, struct err *err)
 {
-    struct strbuf phrase;
-    strbuf_init(&phrase, alloc_heap());
+    TEXT_BUF(phrase);
     make_phrase(canary, options, &phrase);
     print_preview(canary, phrase.text);
-    enum fs_status status = phrase.has_failed ? err_set(err, ST_NO_MEMORY, "out of memory")
-                                              : make_permit(canary, options, phrase.text, err);
-    status = status == ST_OK ? open_journal(canary, options, phrase.text, err) : status;
-    strbuf_destroy(&phrase);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(strbuf_check(&phrase, err));
+    TRY(make_permit(canary, options, phrase.text, err));
+    TRY(open_journal(canary, options, phrase.text, err));
     const struct lock_options locking = {.api = canary->root,
                                          .region = canary->facts.lock_region,
                                          .operator_ = canary->user,

@@ -68,10 +68,9 @@ static void on_observed(void *context)
     }
 }
 
-static void on_signal_poll(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_signal_poll(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct move *move = timer->data;
-    (void)events;
     if (drill_signal() != 0 && move->live != NULL) {
         live_run_stop(move->live);
     } else if (drill_signal() != 0) {
@@ -156,38 +155,26 @@ static void add_to_report(const struct move *move, const struct drill_phase *pha
                    move->borrowed.run);
 }
 
+DEFINE_AUTO(ev_loop_destroy, struct ev_loop *)
+
 enum fs_status canary_move(struct drill *drill, const struct drill_phase *phase, const char *from,
                            const char *to, struct err *err)
 {
     const struct canary *canary = drill->own;
-    struct move *move = calloc(1, sizeof(*move));
-    struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
-    enum fs_status status = ST_OK;
+    AUTO_FREE struct move *move = calloc(1, sizeof(*move));
+    AUTO(ev_loop_destroy_at) struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
     if (move == NULL || loop == NULL) {
-        status = err_set(err, ST_NO_MEMORY, "out of memory");
-        goto out;
+        return err_no_memory(err);
     }
     move->drill = drill;
     move->order.loop = loop;
-    status = dir_make_below(move->folder, sizeof(move->folder), canary->folder, phase->name, err);
-    status = status == ST_OK ? path_join(move->recording, sizeof(move->recording), move->folder,
-                                         "recording.rec", err)
-                             : status;
-    if (status != ST_OK) {
-        goto out;
-    }
+    TRY(dir_make_below(move->folder, sizeof(move->folder), canary->folder, phase->name, err));
+    TRY(path_join(move->recording, sizeof(move->recording), move->folder, "recording.rec", err));
     make_request(move, from, to);
     run_loop(move);
-    status = move->err.status;
-    if (status == ST_OK) {
-        add_to_report(move, phase);
-    } else {
-        (void)err_set(err, status, "%s", move->err.text);
+    if (move->err.status != ST_OK) {
+        return err_set(err, move->err.status, "%s", move->err.text);
     }
-out:
-    if (loop != NULL) {
-        ev_loop_destroy(loop);
-    }
-    free(move);
-    return status;
+    add_to_report(move, phase);
+    return ST_OK;
 }

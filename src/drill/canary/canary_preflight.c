@@ -127,14 +127,13 @@ static enum fs_status check_deployment(struct canary *canary, struct err *err)
                              .standby_replicas = own_streams_replicas(facts->standby_servers),
                              .max_bytes = fit_streams(facts, canary->account)};
     const struct own_streams_options options = {.api = canary->root, .region = facts->lock_region};
-    enum fs_status status = own_streams_read(&options, own, err);
-    if (status == ST_OK &&
-        (own[OWN_LOCK].state != OWN_EXISTS || own[OWN_STATE].state != OWN_EXISTS)) {
+    TRY(own_streams_read(&options, own, err));
+    if (own[OWN_LOCK].state != OWN_EXISTS || own[OWN_STATE].state != OWN_EXISTS) {
         return err_set(err, ST_REFUSED,
                        "the bucket FARSHORE_LOCK or FARSHORE_STATE does not exist; "
                        "create them with `farshore setup`");
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- permissions ---- */
@@ -159,7 +158,7 @@ static enum fs_status check_reported(const struct canary *canary, struct err *er
                                            JS_DURABLE_CREATE CANARY_STREAM "." CANARY_CONSUMER,
                                            JS_CONSUMER_NEXT CANARY_STREAM "." CANARY_CONSUMER,
                                            JS_ACK CANARY_STREAM "." CANARY_CONSUMER ".1.1.1.1.0"};
-    struct api_permissions logins;
+    AUTO(api_permissions_end) struct api_permissions logins = {0};
     enum fs_status status = ST_OK;
     api_permissions(canary->root, NULL, &logins);
     for (size_t i = 0; i < logins.count; i++) {
@@ -172,17 +171,14 @@ static enum fs_status check_reported(const struct canary *canary, struct err *er
             }
         }
     }
-    api_permissions_end(&logins);
     return status;
 }
 
 /* A write probe stores nothing, and shows a denial also where the servers report no permissions. */
 static bool is_denied(struct api *api, const char *region, const char *subject)
 {
-    struct api_reply reply = {0};
-    bool is_it = api_probe(api, region, subject, &reply, NULL) == ST_OK && reply.is_denied;
-    api_reply_end(&reply);
-    return is_it;
+    API_REPLY(reply);
+    return api_probe(api, region, subject, &reply, NULL) == ST_OK && reply.is_denied;
 }
 
 static enum fs_status check_permissions(const struct canary *canary, struct err *err)
@@ -250,17 +246,14 @@ enum fs_status canary_preflight(struct canary *canary, const struct drill_settin
                                              .run = canary->run,
                                              .has_system = true,
                                              .cancel_fd = -1};
-    enum fs_status status = take_regions(&canary->facts, config, err);
-    status = status == ST_OK ? operator_open(&canary->link, &options, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(take_regions(&canary->facts, config, err));
+    TRY(operator_open(&canary->link, &options, err));
     err_reset(err); /* a login that failed is reported with its account */
     canary->root = operator_api(canary->link);
-    status = setup_query(canary->root, &canary->facts, err);
-    status = status == ST_OK ? choose_account(canary, settings->account, err) : status;
-    status = status == ST_OK ? check_deployment(canary, err) : status;
-    status = status == ST_OK ? canary_scan(canary, err) : status;
-    status = status == ST_OK ? check_space(canary, err) : status;
-    return status == ST_OK ? check_permissions(canary, err) : status;
+    TRY(setup_query(canary->root, &canary->facts, err));
+    TRY(choose_account(canary, settings->account, err));
+    TRY(check_deployment(canary, err));
+    TRY(canary_scan(canary, err));
+    TRY(check_space(canary, err));
+    return check_permissions(canary, err);
 }

@@ -82,12 +82,10 @@ void drill_describe_missing(const struct drill_report *report, struct json_span 
 static enum fs_status fail_missing(const struct drill *drill, struct json_span audit,
                                    unsigned long long count, const char *what, struct err *err)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     drill_describe_missing(drill->report, audit, &text);
-    enum fs_status status = err_set(err, ST_CORRUPT, "%llu %s: %.400s", count, what, text.text);
-    strbuf_destroy(&text);
-    return status;
+    return err_set(err, ST_CORRUPT, "%llu %s: %.400s", count, what, text.text);
+    return ST_OK;
 }
 
 static enum fs_status check_counts(const struct drill *drill, struct json_span audit,
@@ -171,27 +169,25 @@ static enum fs_status check_apps(const struct drill *drill, struct json_span aud
         return fail_missing(drill, audit, (unsigned long long)apps->jobs_lost,
                             "acknowledged jobs are lost", err);
     }
-    enum fs_status status = check_bucket("KV bucket", &apps->kv, accepted->keys, err);
-    return status == ST_OK ? check_bucket("object store", &apps->objects, accepted->objects, err)
-                           : status;
+    TRY(check_bucket("KV bucket", &apps->kv, accepted->keys, err));
+    return check_bucket("object store", &apps->objects, accepted->objects, err);
 }
 
 static enum fs_status audit_lab(struct drill *drill, bool is_as_before, struct err *err)
 {
     struct json_span audit;
     struct drill_report *report = drill->report;
-    enum fs_status status = drill_lab(drill, "audit", &audit, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(drill_lab(drill, "audit", &audit, err));
     report->messages.acked = (int64_t)json_u64(audit, "acked");
     report->messages.missing_at_end = (int64_t)json_u64(audit, "missing");
     report->messages.twice = (int64_t)json_u64(audit, "twice");
     read_apps(audit, &report->apps);
-    status = check_counts(drill, audit, err);
-    status = status == ST_OK && is_as_before ? check_streams(drill, audit, err) : status;
+    TRY(check_counts(drill, audit, err));
+    if (is_as_before) {
+        TRY(check_streams(drill, audit, err));
+    }
     bool has_apps = report->names == DRILL_NAMES_KEPT;
-    return status == ST_OK && has_apps ? check_apps(drill, audit, err) : status;
+    return has_apps ? check_apps(drill, audit, err) : ST_OK;
 }
 
 enum fs_status drill_audit(struct drill *drill, struct err *err)

@@ -130,13 +130,10 @@ enum fs_status drill_await_clients(struct drill *drill, const struct drill_phase
     int64_t done_ms = clock_wall_ns() / NS_PER_MS;
     int64_t until_ns = clock_mono_ns() + CLIENTS_NS;
     struct json_span json;
-    enum fs_status status = drill_lab(drill, "status", &json, err);
-    while (status == ST_OK && !are_all_working(json, done_ms, NULL) && clock_mono_ns() < until_ns) {
+    TRY(drill_lab(drill, "status", &json, err));
+    while (!are_all_working(json, done_ms, NULL) && clock_mono_ns() < until_ns) {
         drill_pause(&drill->runner, BETWEEN_NS);
-        status = drill_lab(drill, "status", &json, err);
-    }
-    if (status != ST_OK) {
-        return status;
+        TRY(drill_lab(drill, "status", &json, err));
     }
     if (phase != NULL) {
         drill_record_clients(drill->report, phase->name, json, since_ms, done_ms);

@@ -44,12 +44,12 @@ enum fs_status drill_succeed(struct drill *drill, const char *const *words, int6
 {
     char last[DRILL_TEXT_BYTES];
     int code = 0;
-    enum fs_status status = drill_command(&drill->runner, words, limit_ns, &code, err);
-    if (status == ST_OK && code != 0) {
+    TRY(drill_command(&drill->runner, words, limit_ns, &code, err));
+    if (code != 0) {
         drill_last_error_line(&drill->runner, last, sizeof(last));
-        status = err_set(err, ST_REFUSED, "%s", last);
+        return err_set(err, ST_REFUSED, "%s", last);
     }
-    return status;
+    return ST_OK;
 }
 
 enum fs_status drill_fault(struct drill *drill, struct err *err, ...)
@@ -138,36 +138,32 @@ static enum fs_status run_lab_up(struct drill *drill, struct err *err)
 static enum fs_status read_names(struct drill *drill, struct err *err)
 {
     struct json_span lab;
-    enum fs_status status = drill_lab(drill, "status", &lab, err);
-    if (status == ST_OK) {
-        drill->report->names = json_is_true(lab, "keep_names") ? DRILL_NAMES_KEPT
-                               : drill->settings->has_no_names ? DRILL_NAMES_NOT_WANTED
-                                                               : DRILL_NAMES_OLD_SERVER;
-        drill_log(drill, "%s", drill_names_text(drill->report->names));
-    }
-    return status;
+    TRY(drill_lab(drill, "status", &lab, err));
+    drill->report->names = json_is_true(lab, "keep_names") ? DRILL_NAMES_KEPT
+                           : drill->settings->has_no_names ? DRILL_NAMES_NOT_WANTED
+                                                           : DRILL_NAMES_OLD_SERVER;
+    drill_log(drill, "%s", drill_names_text(drill->report->names));
+    return ST_OK;
 }
 
 enum fs_status drill_start_lab(struct drill *drill, struct err *err)
 {
     struct json_span audit;
-    enum fs_status status = run_lab_up(drill, err);
-    if (status == ST_OK && drill->kind->lab.keeps_names) {
-        status = read_names(drill, err);
+    TRY(run_lab_up(drill, err));
+    if (drill->kind->lab.keeps_names) {
+        TRY(read_names(drill, err));
     }
-    status = status == ST_OK ? drill_watch(&drill->runner, drill->config, err) : status;
-    status = status == ST_OK ? drill_await_healthy(drill, HEALTHY_NS, err) : status;
-    if (status == ST_OK && drill->report->names == DRILL_NAMES_KEPT) {
-        status = drill_await_clients(drill, NULL, 0, err);
+    TRY(drill_watch(&drill->runner, drill->config, err));
+    TRY(drill_await_healthy(drill, HEALTHY_NS, err));
+    if (drill->report->names == DRILL_NAMES_KEPT) {
+        TRY(drill_await_clients(drill, NULL, 0, err));
     }
-    status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
-    if (status == ST_OK) {
-        struct json_list servers = json_list(json_span_buf(&drill->runner.seen), "servers");
-        if (json_list_object(&servers)) {
-            (void)json_get_text(servers.item, "version", drill->report->server,
-                                sizeof(drill->report->server));
-        }
-        strbuf_put_bytes(&drill->before, audit.text, audit.length);
+    TRY(drill_lab(drill, "audit", &audit, err));
+    struct json_list servers = json_list(json_span_buf(&drill->runner.seen), "servers");
+    if (json_list_object(&servers)) {
+        (void)json_get_text(servers.item, "version", drill->report->server,
+                            sizeof(drill->report->server));
     }
-    return status;
+    strbuf_put_bytes(&drill->before, audit.text, audit.length);
+    return ST_OK;
 }

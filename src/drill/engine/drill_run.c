@@ -116,9 +116,9 @@ static enum fs_status plan(struct drill *drill, const char *const *words, int64_
 {
     while (true) {
         int code = 0;
-        enum fs_status status = drill_query(drill, "plan", words, out, &code, err);
-        if (status != ST_OK || code <= 1) {
-            return status;
+        TRY(drill_query(drill, "plan", words, out, &code, err));
+        if (code <= 1) {
+            return ST_OK;
         }
         if (clock_mono_ns() > until_ns) {
             return refuse_plan(*out, err);
@@ -247,7 +247,9 @@ static enum fs_status run(struct drill *drill, struct drill_phase *phase, const 
     int code = 0, resumes = 0;
     size_t waivers = drill->report->waiver_count;
     enum fs_status status = run_once(drill, phase, words, plan, &end, &code, err);
-    status = status == ST_OK ? resume(drill, &end, &code, &resumes, err) : status;
+    if (status == ST_OK) {
+        status = resume(drill, &end, &code, &resumes, err);
+    }
     if (status == ST_OK && code != 0) {
         status = drill_run_failed(end, code == EXIT_REFUSED && resumes == 0 ? ST_AGAIN : ST_REFUSED,
                                   err);

@@ -36,10 +36,9 @@ static bool are_all(struct json_list rows, const char *key, const char *value)
 }
 
 /* The observer must have run for long enough to know every consumer. */
-static bool is_healthy(void *context, struct json_span seen)
+static bool is_healthy(void *, struct json_span seen)
 {
     int64_t since_ns = 0, now_ns = 0;
-    (void)context;
     return are_all(json_list(seen, "regions"), "verdict", "OK") &&
            are_all(json_list(seen, "mirrors"), "state", "CAUGHT UP") &&
            json_is_text(seen, "observer.state", "ALIVE") &&

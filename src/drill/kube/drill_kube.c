@@ -44,12 +44,10 @@ enum fs_status drill_kube_read_ready_time(const struct drill *drill, int64_t *at
                                           struct err *err)
 {
     const struct drill_run *run = &drill->report->runs[drill->report->run_count - 1];
-    struct strbuf journal;
-    strbuf_init(&journal, alloc_heap());
+    TEXT_BUF(journal);
     enum fs_status status = drill_journal_read(run->journal, &journal, err);
     *at_ns = status == ST_OK ? drill_journal_done(journal.text, DRILL_STEP_READY, 0).last.at_ns : 0;
-    strbuf_destroy(&journal);
-    return status == ST_OK && *at_ns == 0
-               ? err_set(err, ST_CORRUPT, "the run %s did not wait for any pods", run->run)
-               : status;
+    TRY(status);
+    return *at_ns == 0 ? err_set(err, ST_CORRUPT, "the run %s did not wait for any pods", run->run)
+                       : ST_OK;
 }

@@ -49,7 +49,9 @@ static enum fs_status measure_pods(struct drill *drill, const struct drill_phase
         return ST_OK;
     }
     enum fs_status status = drill_kube_read_ready_time(drill, &at_ns, err);
-    status = status == ST_OK ? drill_kube_await_pods(drill, region, err) : status;
+    if (status == ST_OK) {
+        status = drill_kube_await_pods(drill, region, err);
+    }
     measure(drill, phase, PODS_READY, status == ST_OK ? at_ns - since_ns : DRILL_UNKNOWN,
             "api_rto");
     return status;
@@ -99,16 +101,13 @@ enum fs_status region_loss_verdict(struct drill *drill, struct drill_phase *phas
 {
     struct verdict_wait wait = {.drill = drill, .suspect_ns = -1, .down_ns = -1};
     char suspect[DURATION_TEXT_BYTES], down[DURATION_TEXT_BYTES];
-    enum fs_status status =
-        drill_await(&drill->runner, "the verdict is not DOWN", is_down, &wait, DOWN_NS, err);
-    if (status == ST_OK) {
-        (void)duration_print_lag(suspect, wait.suspect_ns);
-        (void)duration_print_lag(down, wait.down_ns);
-        (void)snprintf(phase->text, sizeof(phase->text), "SUSPECT after %s, DOWN after %s", suspect,
-                       down);
-        measure(drill, phase, "DOWN", wait.down_ns, NULL);
-    }
-    return status;
+    TRY(drill_await(&drill->runner, "the verdict is not DOWN", is_down, &wait, DOWN_NS, err));
+    (void)duration_print_lag(suspect, wait.suspect_ns);
+    (void)duration_print_lag(down, wait.down_ns);
+    (void)snprintf(phase->text, sizeof(phase->text), "SUSPECT after %s, DOWN after %s", suspect,
+                   down);
+    measure(drill, phase, "DOWN", wait.down_ns, NULL);
+    return ST_OK;
 }
 
 /* A phase's longest write gap, and when writes last resumed; both -1 if it has no gaps. */
@@ -168,8 +167,8 @@ enum fs_status region_loss_failover(struct drill *drill, struct drill_phase *pha
 {
     static const char *const words[] = {"failover", NULL};
     int64_t since_ns = drill->report->at_ns;
-    enum fs_status status = move_streams(drill, phase, words, since_ns / NS_PER_MS, err);
-    return status == ST_OK ? measure_pods(drill, phase, drill->report->to, since_ns, err) : status;
+    TRY(move_streams(drill, phase, words, since_ns / NS_PER_MS, err));
+    return measure_pods(drill, phase, drill->report->to, since_ns, err);
 }
 
 /* The workload queries each DNS server several times a second, and `lab status` reports when each
@@ -285,12 +284,8 @@ enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase
     int64_t gap_ns = -1, since_ns = -1, lost_ns = 0;
     struct drill_messages *messages = &drill->report->messages;
     struct serving_wait wait = {.region = drill->report->to};
-    enum fs_status status =
-        drill_await(&drill->runner, wait.unmet, is_serving, &wait, DOWN_NS, err);
-    status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(drill_await(&drill->runner, wait.unmet, is_serving, &wait, DOWN_NS, err));
+    TRY(drill_lab(drill, "audit", &audit, err));
     messages->missing = (int64_t)json_u64(audit, "missing");
     find_worst_gap(drill, "failover", &gap_ns, &since_ns);
     if (messages->missing > 0) {
@@ -314,25 +309,25 @@ enum fs_status region_loss_verify(struct drill *drill, struct drill_phase *phase
 
 static enum fs_status run_kill(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
-    enum fs_status status = region_return_leave_tail(drill, err);
-    return status == ST_OK ? region_loss_kill(drill, phase, err) : status;
+    TRY(region_return_leave_tail(drill, err));
+    return region_loss_kill(drill, phase, err);
 }
 
 static enum fs_status run_kill_domain(struct drill *drill, struct drill_phase *phase,
                                       struct err *err)
 {
-    enum fs_status status = region_loss_kill(drill, phase, err);
-    return status == ST_OK ? region_return_heal_link(drill, err) : status;
+    TRY(region_loss_kill(drill, phase, err));
+    return region_return_heal_link(drill, err);
 }
 
 /* A failback that is planned before the cluster responds would leave its workloads out. */
 static enum fs_status run_return(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     int64_t begin_ns = clock_mono_ns();
-    enum fs_status status = drill->settings->domains != NULL
-                                ? region_return_start_domain(drill, phase, err)
-                                : region_return_start(drill, phase, err);
-    if (status == ST_OK && has_kubernetes(drill)) {
+    TRY(drill->settings->domains != NULL ? region_return_start_domain(drill, phase, err)
+                                         : region_return_start(drill, phase, err));
+    enum fs_status status = ST_OK;
+    if (has_kubernetes(drill)) {
         status = drill_kube_await_pods(drill, drill->report->from, err);
         measure(drill, phase, PODS_READY,
                 status == ST_OK ? clock_mono_ns() - begin_ns : DRILL_UNKNOWN, NULL);
@@ -344,9 +339,8 @@ enum fs_status region_loss_move_back(struct drill *drill, struct drill_phase *ph
                                      const char *const *words, struct err *err)
 {
     int64_t since_ns = clock_wall_ns();
-    enum fs_status status = move_streams(drill, phase, words, since_ns / NS_PER_MS, err);
-    return status == ST_OK ? measure_pods(drill, phase, drill->report->from, since_ns, err)
-                           : status;
+    TRY(move_streams(drill, phase, words, since_ns / NS_PER_MS, err));
+    return measure_pods(drill, phase, drill->report->from, since_ns, err);
 }
 
 static enum fs_status run_failback(struct drill *drill, struct drill_phase *phase, struct err *err)
@@ -366,8 +360,8 @@ static enum fs_status run_count(struct drill *drill, struct drill_phase *phase, 
 static enum fs_status run_count_with_orders(struct drill *drill, struct drill_phase *phase,
                                             struct err *err)
 {
-    enum fs_status status = region_return_count_orders(drill, phase, "R1 lost", err);
-    return status == ST_OK ? run_count(drill, phase, err) : status;
+    TRY(region_return_count_orders(drill, phase, "R1 lost", err));
+    return run_count(drill, phase, err);
 }
 
 void region_loss_conclude(struct drill *drill)

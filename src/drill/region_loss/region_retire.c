@@ -18,19 +18,17 @@ static enum fs_status run_kill(struct drill *drill, struct drill_phase *phase, s
 {
     enum fs_status status = drill_fault(drill, err, "cut", "rg1-rg2", NULL);
     drill_pause(&drill->runner, TAIL_NS);
-    status = status == ST_OK ? region_loss_kill(drill, phase, err) : status;
-    return status == ST_OK ? drill_fault(drill, err, "heal", "rg1-rg2", NULL) : status;
+    TRY(status);
+    TRY(region_loss_kill(drill, phase, err));
+    return drill_fault(drill, err, "heal", "rg1-rg2", NULL);
 }
 
 static enum fs_status run_retire(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     const char *const words[] = {"retire", NULL};
     const struct drill_messages *messages = &drill->report->messages;
-    enum fs_status status = drill_write_off(drill, err);
-    status = status == ST_OK ? drill_run_plan(drill, phase, words, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(drill_write_off(drill, err));
+    TRY(drill_run_plan(drill, phase, words, err));
     int64_t lost = drill->written_off.messages;
     drill_measure(drill->report, phase,
                   (struct drill_measurement){
@@ -49,10 +47,10 @@ static enum fs_status await_joined(struct drill *drill, struct err *err)
     for (int64_t until_ns = clock_mono_ns() + HEALTHY_NS; clock_mono_ns() < until_ns;) {
         struct json_span plan;
         int code = 0;
-        enum fs_status status = drill_query(drill, "plan", words, &plan, &code, err);
-        if (status != ST_OK || !json_is_text(drill_find_row(json_list(plan, "guards"), "id", "G53"),
-                                             "state", "WARN")) {
-            return status;
+        TRY(drill_query(drill, "plan", words, &plan, &code, err));
+        if (!json_is_text(drill_find_row(json_list(plan, "guards"), "id", "G53"), "state",
+                          "WARN")) {
+            return ST_OK;
         }
     }
     return err_set(err, ST_TIMEOUT, "the new servers have not joined the meta group");
@@ -64,8 +62,9 @@ static enum fs_status run_rebuild(struct drill *drill, struct drill_phase *phase
     const char *region = drill->report->from;
     enum fs_status status = drill_fault(drill, err, "replace", region, NULL);
     drill_note(phase, "%s is OK, with empty disks and new server names", region);
-    status = status == ST_OK ? drill_await_verdict(drill, region, "OK", HEALTHY_NS, err) : status;
-    return status == ST_OK ? await_joined(drill, err) : status;
+    TRY(status);
+    TRY(drill_await_verdict(drill, region, "OK", HEALTHY_NS, err));
+    return await_joined(drill, err);
 }
 
 static enum fs_status run_demote(struct drill *drill, struct drill_phase *phase, struct err *err)

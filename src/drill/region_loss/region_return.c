@@ -57,10 +57,7 @@ static enum fs_status return_under_clients(struct drill *drill, struct drill_pha
                                            struct err *err)
 {
     const char *region = drill->report->from;
-    enum fs_status status = run_orders(drill, "return", err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(run_orders(drill, "return", err));
     long long acked = (long long)json_u64(json_span_buf(&drill->runner.output), "acked");
     long long refused = (long long)json_u64(json_span_buf(&drill->runner.output), "locks_refused");
     long long won = measure_count(drill, phase, "locks_won", "locks held twice", DRILL_LOWER);
@@ -109,8 +106,8 @@ static enum fs_status run_return_command(struct drill *drill, struct err *err)
                                  "--region", drill->report->from, "--json", NULL};
     struct json_span end;
     int code = 0;
-    enum fs_status status = drill_command_json(&drill->runner, words, RETURN_NS, &end, &code, err);
-    return status == ST_OK && code != 0 ? drill_run_failed(end, ST_REFUSED, err) : status;
+    TRY(drill_command_json(&drill->runner, words, RETURN_NS, &end, &code, err));
+    return code != 0 ? drill_run_failed(end, ST_REFUSED, err) : ST_OK;
 }
 
 void region_return_await_snapshot(struct drill *drill)
@@ -125,11 +122,8 @@ enum fs_status region_return_await_fence(struct drill *drill, struct drill_phase
                                          struct err *err)
 {
     struct return_wait wait = {.region = drill->report->from, .split_brain_writes = -1};
-    enum fs_status status = drill_await(&drill->runner, "the old region is not OK, or not fenced",
-                                        is_back, &wait, RETURN_NS, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(drill_await(&drill->runner, "the old region is not OK, or not fenced", is_back, &wait,
+                    RETURN_NS, err));
     if (wait.split_brain_writes > 0) {
         return err_set(err, ST_CORRUPT, "the old region accepted %lld split-brain writes",
                        (long long)wait.split_brain_writes);
@@ -145,10 +139,9 @@ enum fs_status region_return_start(struct drill *drill, struct drill_phase *phas
     if (keeps_names(drill)) {
         return return_under_clients(drill, phase, err);
     }
-    enum fs_status status = drill->settings->has_no_gate
-                                ? run_return_command(drill, err)
-                                : drill_fault(drill, err, "start", drill->report->from, NULL);
-    return status == ST_OK ? region_return_await_fence(drill, phase, err) : status;
+    TRY(drill->settings->has_no_gate ? run_return_command(drill, err)
+                                     : drill_fault(drill, err, "start", drill->report->from, NULL));
+    return region_return_await_fence(drill, phase, err);
 }
 
 /* ---- the tail ---- */
@@ -162,22 +155,20 @@ static enum fs_status export_store(struct drill *drill, int server, char path[DR
     const struct strbuf *output = &drill->runner.output;
     struct json_span lab;
     (void)snprintf(name, sizeof(name), "%s-n%d", drill->report->from, server + 1);
-    enum fs_status status = drill_lab(drill, "status", &lab, err);
+    TRY(drill_lab(drill, "status", &lab, err));
     (void)json_get_text(drill_find_row(json_list(lab, "nodes"), "name", name), "store", store,
                         sizeof(store));
-    status = status == ST_OK ? drill_succeed(drill, words, EXPORT_NS, err) : status;
+    TRY(drill_succeed(drill, words, EXPORT_NS, err));
     (void)snprintf(path, DRILL_PATH_BYTES, "%.3900s/%s.jsonl", drill->state, name);
-    return status == ST_OK
-               ? dir_write(drill->state, path_name(path), output->text, output->length, err)
-               : status;
+    return dir_write(drill->state, path_name(path), output->text, output->length, err);
 }
 
 enum fs_status region_return_count_orders(struct drill *drill, const struct drill_phase *phase,
                                           const char *name, struct err *err)
 {
-    enum fs_status status = run_orders(drill, "count", err);
-    if (status != ST_OK || !keeps_names(drill)) {
-        return status;
+    TRY(run_orders(drill, "count", err));
+    if (!keeps_names(drill)) {
+        return ST_OK;
     }
     long long missing = measure_count(drill, phase, "missing", name, DRILL_LOWER);
     long long twice = (long long)json_u64(json_span_buf(&drill->runner.output), "twice");
@@ -196,17 +187,17 @@ enum fs_status region_return_reconcile(struct drill *drill, struct drill_phase *
     if (!keeps_names(drill)) {
         return drill_run_plan(drill, phase, words, err);
     }
-    enum fs_status status = run_orders(drill, "count", err);
-    if (status == ST_OK && measure_count(drill, phase, "missing", "R1 tail", DRILL_NEITHER) <= 0) {
+    TRY(run_orders(drill, "count", err));
+    if (measure_count(drill, phase, "missing", "R1 tail", DRILL_NEITHER) <= 0) {
         return drill_cannot_measure(drill, err, "the R1 stream had no unreplicated message");
     }
-    for (int i = 0; i < SERVERS && status == ST_OK && !drill->settings->has_no_gate; i++) {
-        status = export_store(drill, i, paths[i], err);
+    for (int i = 0; i < SERVERS && !drill->settings->has_no_gate; i++) {
+        TRY(export_store(drill, i, paths[i], err));
         words[1 + 2 * i] = "--import";
         words[2 + 2 * i] = paths[i];
     }
-    status = status == ST_OK ? drill_run_plan(drill, phase, words, err) : status;
-    return status == ST_OK ? region_return_count_orders(drill, phase, "R1 missing", err) : status;
+    TRY(drill_run_plan(drill, phase, words, err));
+    return region_return_count_orders(drill, phase, "R1 missing", err);
 }
 
 /* ---- across domains ---- */
@@ -220,8 +211,8 @@ enum fs_status region_return_stall_link(struct drill *drill, struct err *err)
 
 enum fs_status region_return_heal_link(struct drill *drill, struct err *err)
 {
-    enum fs_status status = drill_fault(drill, err, "cut", "rg1-rg2", NULL);
-    return status == ST_OK ? drill_fault(drill, err, "heal", "rg1-rg2", NULL) : status;
+    TRY(drill_fault(drill, err, "cut", "rg1-rg2", NULL));
+    return drill_fault(drill, err, "heal", "rg1-rg2", NULL);
 }
 
 enum fs_status region_return_start_domain(struct drill *drill, struct drill_phase *phase,
@@ -241,11 +232,8 @@ enum fs_status region_return_reconcile_domain(struct drill *drill, struct drill_
         return drill_cannot_measure(drill, err, "%s died without an unreplicated message",
                                     drill->report->from);
     }
-    enum fs_status status = drill_run_plan(drill, phase, words, err);
-    status = status == ST_OK ? drill_lab(drill, "audit", &audit, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(drill_run_plan(drill, phase, words, err));
+    TRY(drill_lab(drill, "audit", &audit, err));
     long long missing = measure_count(drill, phase, "missing", "still missing", DRILL_LOWER);
     return missing == 0 ? ST_OK
                         : err_set(err, ST_CORRUPT, "%s still lacks %lld acknowledged messages",

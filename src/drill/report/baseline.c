@@ -39,9 +39,7 @@ static enum fs_status add_value(struct baseline *out, struct baseline_value valu
 static enum fs_status read_measurements(struct json_span json, struct baseline *out,
                                         struct err *err)
 {
-    enum fs_status status = ST_OK;
-    for (struct json_list rows = json_list(json, "measurements");
-         status == ST_OK && json_list_object(&rows);) {
+    for (struct json_list rows = json_list(json, "measurements"); json_list_object(&rows);) {
         struct baseline_value value = {.unit = DRILL_TIME};
         (void)json_get_text(rows.item, "phase", value.phase, sizeof(value.phase));
         (void)json_get_text(rows.item, "name", value.name, sizeof(value.name));
@@ -50,10 +48,10 @@ static enum fs_status read_measurements(struct json_span json, struct baseline *
             value.unit++;
         }
         if (value.unit != DRILL_TEXT) {
-            status = add_value(out, value, rows.item, "value", err);
+            TRY(add_value(out, value, rows.item, "value", err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status read_figures(struct json_span json, struct baseline *out, struct err *err)
@@ -68,11 +66,12 @@ static enum fs_status read_figures(struct json_span json, struct baseline *out, 
             status = add_value(out, value, rows.item, "ms", err);
         }
     }
-    if (status == ST_OK && json_has(json, "messages.missing")) {
+    TRY(status);
+    if (json_has(json, "messages.missing")) {
         struct baseline_value value = {.phase = "verify", .name = "missing", .unit = DRILL_COUNT};
-        status = add_value(out, value, json, "messages.missing", err);
+        TRY(add_value(out, value, json, "messages.missing", err));
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status read_drill(struct json_span json, struct baselines *all, struct err *err)
@@ -107,7 +106,6 @@ static enum fs_status read_drill(struct json_span json, struct baselines *all, s
 
 enum fs_status baselines_parse(struct json_span json, struct baselines *out, struct err *err)
 {
-    enum fs_status status = ST_OK;
     out->count = 0;
     if (!json_is_valid(json)) {
         return err_set(err, ST_INVALID, "not valid JSON");
@@ -115,13 +113,12 @@ enum fs_status baselines_parse(struct json_span json, struct baselines *out, str
     if (!json_is_text(json, "scenario", "all")) {
         return read_drill(json, out, err);
     }
-    for (struct json_list drills = json_list(json, "drills");
-         status == ST_OK && json_list_object(&drills);) {
+    for (struct json_list drills = json_list(json, "drills"); json_list_object(&drills);) {
         if (!json_is_text(drills.item, "result", "skipped")) {
-            status = read_drill(drills.item, out, err);
+            TRY(read_drill(drills.item, out, err));
         }
     }
-    return status;
+    return ST_OK;
 }
 
 const struct baseline *baselines_find(const struct baselines *baselines, const char *scenario)

@@ -53,8 +53,7 @@ static void put_entry(const struct drill_suite *suite, const struct drill_entry 
 static void put_section(const struct drill_suite *suite, const struct drill_entry *entry,
                         struct strbuf *out)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     put_entry(suite, entry, &text);
     strbuf_put_char(out, '\n');
     for (size_t i = 0; i < text.length; i++) {
@@ -64,7 +63,6 @@ static void put_section(const struct drill_suite *suite, const struct drill_entr
         strbuf_put_char(out, text.text[i]);
     }
     out->has_failed = out->has_failed || text.has_failed;
-    strbuf_destroy(&text);
 }
 
 static void put_summary(const struct drill_suite *suite, struct strbuf *out)

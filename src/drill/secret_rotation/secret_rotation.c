@@ -70,11 +70,7 @@ static enum fs_status read_versions(struct drill *drill, const char *rotate, con
                                  rotate,     NULL};
     struct json_span json;
     int code = 0;
-    enum fs_status status =
-        drill_command_json(&drill->runner, words, SECRETS_NS, &json, &code, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(drill_command_json(&drill->runner, words, SECRETS_NS, &json, &code, err));
     struct json_span row = drill_find_row(json_list(json, "regions"), "region", drill->report->to);
     if (!json_get_i64(row, "source", &out->source) || !json_get_i64(row, "held", &out->held) ||
         !json_get_text(row, "controller", out->controller, sizeof(out->controller))) {
@@ -90,22 +86,22 @@ static enum fs_status rotate(struct drill *drill, const char *refreshed, const c
                              struct err *err)
 {
     const struct rotation *own = drill->own;
-    enum fs_status status = read_versions(drill, refreshed, moment, err);
-    return status == ST_OK && own->standby.held >= own->standby.source
+    TRY(read_versions(drill, refreshed, moment, err));
+    return own->standby.held >= own->standby.source
                ? drill_cannot_measure(drill, err, "the rotation did not leave %s stale",
                                       drill->report->to)
-               : status;
+               : ST_OK;
 }
 
 static enum fs_status expect_current(struct drill *drill, const char *moment, struct err *err)
 {
     const struct rotation *own = drill->own;
-    enum fs_status status = read_versions(drill, NULL, moment, err);
-    return status == ST_OK && own->standby.held != own->standby.source
+    TRY(read_versions(drill, NULL, moment, err));
+    return own->standby.held != own->standby.source
                ? err_set(err, ST_CORRUPT,
                          "%s, %s has version %" PRId64 " of the secrets instead of %" PRId64,
                          moment, drill->report->to, own->standby.held, own->standby.source)
-               : status;
+               : ST_OK;
 }
 
 /* ---- during the run ---- */
@@ -116,18 +112,16 @@ static bool find_scaled_run(const struct drill *drill, char path[FILE_PATH_BYTES
 {
     char folder[FILE_PATH_BYTES];
     bool is_found = false;
-    DIR *dir = path_join(folder, sizeof(folder), drill->state, "farshore/runs", NULL) == ST_OK
-                   ? opendir(folder)
-                   : NULL;
+    AUTO(closedir_at) DIR *dir =
+        path_join(folder, sizeof(folder), drill->state, "farshore/runs", NULL) == ST_OK
+            ? opendir(folder)
+            : NULL;
     for (const struct dirent *entry; dir != NULL && !is_found && (entry = readdir(dir)) != NULL;) {
         strbuf_reset(journal);
         is_found = strstr(entry->d_name, ".jsonl") != NULL &&
                    path_join(path, FILE_PATH_BYTES, folder, entry->d_name, NULL) == ST_OK &&
                    drill_journal_read(path, journal, NULL) == ST_OK &&
                    drill_journal_done(journal->text, DRILL_STEP_SCALE, 0).count > 0;
-    }
-    if (dir != NULL) {
-        (void)closedir(dir);
     }
     return is_found;
 }
@@ -147,13 +141,18 @@ static enum fs_status rotate_in_run(struct drill *drill, const char *path, struc
     drill_log(drill, "%-9s the run waits for pods: rotate the secrets again", "");
     enum fs_status status = expect_current(drill, "after the first refresh", err);
     own->second_ns = clock_wall_ns();
-    status = status == ST_OK ? rotate(drill, "stores", "rotated during the run", err) : status;
+    if (status == ST_OK) {
+        status = rotate(drill, "stores", "rotated during the run", err);
+    }
     strbuf_reset(journal);
-    status = status == ST_OK ? drill_journal_read(path, journal, err) : status;
+    if (status == ST_OK) {
+        status = drill_journal_read(path, journal, err);
+    }
     own->second_line = status == ST_OK ? drill_journal_length(journal->text) : 0;
     /* The run must end in any case. */
     enum fs_status resumed = signal_scheduler(drill, "cont", status == ST_OK ? err : NULL);
-    return status == ST_OK ? resumed : status;
+    TRY(status);
+    return resumed;
 }
 
 static void watch_run(void *context)
@@ -161,17 +160,15 @@ static void watch_run(void *context)
     struct drill *drill = context;
     struct rotation *own = drill->own;
     char path[FILE_PATH_BYTES];
-    struct strbuf journal;
     if (clock_mono_ns() < own->poll_mono_ns) {
         return;
     }
     own->poll_mono_ns = clock_mono_ns() + BETWEEN_NS;
-    strbuf_init(&journal, alloc_heap());
+    TEXT_BUF(journal);
     if (find_scaled_run(drill, path, &journal)) {
         drill->runner.on_wait = NULL;
         own->status = rotate_in_run(drill, path, &journal, &own->err);
     }
-    strbuf_destroy(&journal);
 }
 
 /* ---- the phases ---- */
@@ -191,30 +188,28 @@ static enum fs_status run_kill(struct drill *drill, struct drill_phase *phase, s
     const char *region = drill->report->from;
     drill->report->killed_ns = clock_wall_ns();
     drill_note(phase, "SIGKILL to every server of %s; its verdict is DOWN", region);
-    enum fs_status status = drill_fault(drill, err, "kill", region, NULL);
-    return status == ST_OK ? drill_await_verdict(drill, region, "DOWN", DOWN_NS, err) : status;
+    TRY(drill_fault(drill, err, "kill", region, NULL));
+    return drill_await_verdict(drill, region, "DOWN", DOWN_NS, err);
 }
 
 static enum fs_status run_failover(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     static const char *const words[] = {"failover", NULL};
     struct rotation *own = drill->own;
-    enum fs_status status = signal_scheduler(drill, "stop", err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(signal_scheduler(drill, "stop", err));
     drill->runner.on_wait = watch_run;
     drill->runner.context = drill;
-    status = drill_run_plan(drill, phase, words, err);
+    enum fs_status status = drill_run_plan(drill, phase, words, err);
     drill->runner.on_wait = NULL;
     if (own->status != ST_OK) {
         *err = own->err;
         return own->status;
     }
-    return status == ST_OK && (own->second_line == 0 || own->first.count == 0)
+    TRY(status);
+    return (own->second_line == 0 || own->first.count == 0)
                ? err_set(err, ST_CORRUPT, "the run did not refresh the secrets and then scale %s",
                          drill->report->to)
-               : status;
+               : ST_OK;
 }
 
 static void measure(struct drill *drill, struct drill_phase *phase, const char *journal)
@@ -250,20 +245,12 @@ static enum fs_status run_verify(struct drill *drill, struct drill_phase *phase,
 {
     const struct rotation *own = drill->own;
     const struct drill_report *report = drill->report;
-    struct strbuf journal;
-    strbuf_init(&journal, alloc_heap());
-    enum fs_status status = expect_current(drill, "after the flip", err);
-    if (status == ST_OK) {
-        status = drill_journal_read(report->runs[report->run_count - 1].journal, &journal, err);
-    }
-    if (status == ST_OK) {
-        status = drill_journal_check_refresh(journal.text, own->second_line, own->first.count, err);
-    }
-    if (status == ST_OK) {
-        measure(drill, phase, journal.text);
-    }
-    strbuf_destroy(&journal);
-    return status;
+    TEXT_BUF(journal);
+    TRY(expect_current(drill, "after the flip", err));
+    TRY(drill_journal_read(report->runs[report->run_count - 1].journal, &journal, err));
+    TRY(drill_journal_check_refresh(journal.text, own->second_line, own->first.count, err));
+    measure(drill, phase, journal.text);
+    return ST_OK;
 }
 
 /* ---- the descriptor ---- */
@@ -273,12 +260,12 @@ static enum fs_status check(const struct drill *drill, struct err *err)
     if (drill->settings->has_no_kubernetes) {
         return err_set(err, ST_UNSUPPORTED, "the drill needs Kubernetes; remove --no-kubernetes");
     }
-    enum fs_status status = lab_find_kubernetes(err);
-    return status == ST_OK && !lab_has_dns_servers()
+    TRY(lab_find_kubernetes(err));
+    return !lab_has_dns_servers()
                ? err_set(err, ST_NOT_FOUND,
                          "the drill needs the lab's DNS servers. Run scripts/dns-servers (in the "
                          "source, or in share/farshore) to install them")
-               : status;
+               : ST_OK;
 }
 
 static void finish(struct drill *drill)

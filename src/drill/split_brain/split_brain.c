@@ -52,10 +52,9 @@ static void watch_primary(void *context, struct json_span status)
 /* Apply a fault to every link of the primary. farshore's own link stays intact. */
 static enum fs_status fault_links(struct drill *drill, const char *fault, struct err *err)
 {
-    enum fs_status status = drill_fault(drill, err, fault, "rg1-rg2", NULL);
+    TRY(drill_fault(drill, err, fault, "rg1-rg2", NULL));
     bool has_arbiter = drill->settings->domains == NULL;
-    return status == ST_OK && has_arbiter ? drill_fault(drill, err, fault, "rg1-rg3", NULL)
-                                          : status;
+    return has_arbiter ? drill_fault(drill, err, fault, "rg1-rg3", NULL) : ST_OK;
 }
 
 static enum fs_status count_acks(struct drill *drill, int64_t *out, struct err *err)
@@ -74,18 +73,18 @@ static enum fs_status await_writes(struct drill *drill, int64_t *acked, struct e
 {
     const struct split_brain *own = drill->own;
     int64_t first = 0, until_ns = clock_mono_ns() + WRITES_NS;
-    enum fs_status status = count_acks(drill, &first, err);
-    for (int64_t now = first; status == ST_OK && now < first + ENOUGH_WRITES;) {
+    TRY(count_acks(drill, &first, err));
+    for (int64_t now = first; now < first + ENOUGH_WRITES;) {
         if (clock_mono_ns() > until_ns) {
             return err_set(err, ST_TIMEOUT, "%s acknowledged only %lld writes in %d s",
                            drill->report->from, (long long)(now - first),
                            (int)(WRITES_NS / NS_PER_S));
         }
         drill_pause(&drill->runner, BETWEEN_NS);
-        status = count_acks(drill, &now, err);
-        *acked = status == ST_OK ? now - own->acked_before : *acked;
+        TRY(count_acks(drill, &now, err));
+        *acked = now - own->acked_before;
     }
-    return status;
+    return ST_OK;
 }
 
 /* ---- the partition ---- */
@@ -100,22 +99,20 @@ static enum fs_status cut(struct drill *drill, struct drill_phase *phase, struct
     bool is_stall = drill->settings->domains != NULL;
     drill_note(phase, "%s; its clients and farshore still reach rg1",
                is_stall ? "the link of rg1 carries nothing" : "rg1 reaches neither rg2 nor rg3");
-    enum fs_status status = fault_links(drill, is_stall ? "stall" : "cut", err);
-    return status == ST_OK ? count_acks(drill, &own->acked_before, err) : status;
+    TRY(fault_links(drill, is_stall ? "stall" : "cut", err));
+    return count_acks(drill, &own->acked_before, err);
 }
 
 static enum fs_status verdict(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     const char *region = drill->report->from;
-    enum fs_status status = drill_await_verdict(drill, region, "PARTITION", VERDICT_NS, err);
-    if (status == ST_OK) {
-        drill_note(phase, "the verdict of %s is PARTITION", region);
-        drill_measure(drill->report, phase,
-                      (struct drill_measurement){.name = "PARTITION",
-                                                 .value = drill_elapsed_ns(drill),
-                                                 .objective = drill_objective(drill, "detection")});
-    }
-    return status;
+    TRY(drill_await_verdict(drill, region, "PARTITION", VERDICT_NS, err));
+    drill_note(phase, "the verdict of %s is PARTITION", region);
+    drill_measure(drill->report, phase,
+                  (struct drill_measurement){.name = "PARTITION",
+                                             .value = drill_elapsed_ns(drill),
+                                             .objective = drill_objective(drill, "detection")});
+    return ST_OK;
 }
 
 static enum fs_status writes(struct drill *drill, struct drill_phase *phase, struct err *err)
@@ -194,12 +191,10 @@ static enum fs_status try_failover(struct drill *drill, const char *attempt,
 {
     struct json_span plan, end;
     int code = 0;
-    enum fs_status status = drill_query(drill, "plan", words, &plan, &code, err);
-    status =
-        status == ST_OK ? split_brain_check_plan(drill->report, attempt, plan, code, err) : status;
-    status = status == ST_OK ? drill_try_run(drill, words, plan, &end, &code, err) : status;
-    return status == ST_OK ? split_brain_check_run(attempt, drill->runner.output.text, code, err)
-                           : status;
+    TRY(drill_query(drill, "plan", words, &plan, &code, err));
+    TRY(split_brain_check_plan(drill->report, attempt, plan, code, err));
+    TRY(drill_try_run(drill, words, plan, &end, &code, err));
+    return split_brain_check_run(attempt, drill->runner.output.text, code, err);
 }
 
 static enum fs_status refuse(struct drill *drill, struct drill_phase *phase, struct err *err)
@@ -208,13 +203,16 @@ static enum fs_status refuse(struct drill *drill, struct drill_phase *phase, str
     static const char *const insistent[] = {"failover", "--assert-death", "drill", NULL};
     struct split_brain *own = drill->own;
     enum fs_status status = try_failover(drill, "failover", plain, err);
-    status = status == ST_OK ? try_failover(drill, "with --assert-death", insistent, err) : status;
+    if (status == ST_OK) {
+        status = try_failover(drill, "with --assert-death", insistent, err);
+    }
     own->was_refused = status == ST_OK;
     drill_note(phase,
                VERDICT_GUARD " stopped both plans, and refused both runs before their first step; "
                              "%s still accepts writes",
                drill->report->from);
-    return status == ST_OK ? await_writes(drill, &own->acked_while_cut, err) : status;
+    TRY(status);
+    return await_writes(drill, &own->acked_while_cut, err);
 }
 
 /* ---- afterwards ---- */
@@ -224,11 +222,8 @@ static enum fs_status heal(struct drill *drill, struct drill_phase *phase, struc
     const struct split_brain *own = drill->own;
     struct drill_report *report = drill->report;
     int64_t healed_ns = drill_elapsed_ns(drill);
-    enum fs_status status = fault_links(drill, "heal", err);
-    status = status == ST_OK ? drill_await_healthy(drill, HEAL_NS, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(fault_links(drill, "heal", err));
+    TRY(drill_await_healthy(drill, HEAL_NS, err));
     drill_note(phase, "every region is OK, and every mirror has caught up");
     drill_measure(report, phase,
                   (struct drill_measurement){.name = "recovery",
@@ -266,10 +261,9 @@ static enum fs_status audit_mirrors(struct drill *drill, struct json_span *audit
     int64_t until_ns = clock_mono_ns() + MIRRORS_NS;
     while (true) {
         int code = 0;
-        enum fs_status status =
-            drill_command_json(&drill->runner, words, AUDIT_NS, audit, &code, err);
-        if (status != ST_OK || json_u64(*audit, "missing") == 0 || clock_mono_ns() > until_ns) {
-            return status;
+        TRY(drill_command_json(&drill->runner, words, AUDIT_NS, audit, &code, err));
+        if (json_u64(*audit, "missing") == 0 || clock_mono_ns() > until_ns) {
+            return ST_OK;
         }
         drill_pause(&drill->runner, BETWEEN_NS);
     }
@@ -280,11 +274,8 @@ static enum fs_status count(struct drill *drill, struct drill_phase *phase, stru
     struct split_brain *own = drill->own;
     const struct drill_messages *messages = &drill->report->messages;
     struct json_span audit;
-    enum fs_status status = drill_audit(drill, err);
-    status = status == ST_OK ? audit_mirrors(drill, &audit, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(drill_audit(drill, err));
+    TRY(audit_mirrors(drill, &audit, err));
     add_count(drill, phase, "origins", messages->missing_at_end, messages->twice);
     add_count(drill, phase, "mirrors", (int64_t)json_u64(audit, "missing"),
               (int64_t)json_u64(audit, "twice"));
@@ -298,6 +289,15 @@ static enum fs_status count(struct drill *drill, struct drill_phase *phase, stru
 
 /* ---- the outage that looks like a death ---- */
 
+static enum fs_status cut_off(struct drill *drill, struct split_brain *own, const char *region,
+                              const char *expected, struct err *err)
+{
+    TRY(drill_fault(drill, err, "stall", "rg1-here", NULL));
+    TRY(fault_links(drill, "stall", err));
+    TRY(count_acks(drill, &own->acked_before, err));
+    return drill_await_verdict(drill, region, expected, VERDICT_NS, err);
+}
+
 static enum fs_status isolate(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     struct split_brain *own = drill->own;
@@ -305,11 +305,7 @@ static enum fs_status isolate(struct drill *drill, struct drill_phase *phase, st
     /* No quorum stops a domain, so its silence is not enough for DOWN. */
     const char *expected = drill->settings->domains != NULL ? "SUSPECT" : "DOWN";
     drill->runner.on_line = NULL;
-    enum fs_status status = drill_fault(drill, err, "stall", "rg1-here", NULL);
-    status = status == ST_OK ? fault_links(drill, "stall", err) : status;
-    status = status == ST_OK ? count_acks(drill, &own->acked_before, err) : status;
-    status =
-        status == ST_OK ? drill_await_verdict(drill, region, expected, VERDICT_NS, err) : status;
+    enum fs_status status = cut_off(drill, own, region, expected, err);
     drill_note(phase, "only its clients reach %s, and its verdict is %s", region, expected);
     return status;
 }
@@ -319,14 +315,14 @@ static enum fs_status fail_over(struct drill *drill, struct drill_phase *phase, 
     struct split_brain *own = drill->own;
     const char *const words[] = {
         "failover", drill->settings->domains != NULL ? "--assert-death" : NULL, "drill", NULL};
-    enum fs_status status = drill_run_plan(drill, phase, words, err);
-    if (status == ST_OK && drill->settings->domains != NULL) { /* the watchers must fence alone */
+    TRY(drill_run_plan(drill, phase, words, err));
+    if (drill->settings->domains != NULL) { /* the watchers must fence alone */
         const struct drill_report *report = drill->report;
         const char *const stop[] = {"keep", "--stop", report->runs[report->run_count - 1].run,
                                     NULL};
-        status = drill_succeed(drill, stop, VERDICT_NS, err);
+        TRY(drill_succeed(drill, stop, VERDICT_NS, err));
     }
-    return status == ST_OK ? await_writes(drill, &own->acked_while_isolated, err) : status;
+    return await_writes(drill, &own->acked_while_isolated, err);
 }
 
 /* True once no server of the old region has a stream that accepts the writes. */
@@ -356,16 +352,11 @@ static enum fs_status reconnect(struct drill *drill, struct drill_phase *phase, 
     struct drill_messages *messages = &drill->report->messages;
     struct json_span audit;
     region_return_await_snapshot(drill);
-    enum fs_status status = fault_links(drill, "heal", err);
-    status = status == ST_OK ? drill_fault(drill, err, "heal", "rg1-here", NULL) : status;
-    status = status == ST_OK
-                 ? drill_await(&drill->runner, "the old region is not OK, or has its old streams",
-                               is_harmless, drill, HEAL_NS, err)
-                 : status;
-    status = status == ST_OK ? audit_returned(drill, &audit, err) : status;
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(fault_links(drill, "heal", err));
+    TRY(drill_fault(drill, err, "heal", "rg1-here", NULL));
+    TRY(drill_await(&drill->runner, "the old region is not OK, or has its old streams", is_harmless,
+                    drill, HEAL_NS, err));
+    TRY(audit_returned(drill, &audit, err));
     messages->missing = (int64_t)json_u64(audit, "missing");
     drill_note(phase, "%s is OK, and only it has %lld acknowledged messages", drill->report->from,
                (long long)messages->missing);
@@ -379,10 +370,10 @@ static enum fs_status recover(struct drill *drill, struct drill_phase *phase, st
 {
     static const char *const words[] = {"reconcile", NULL};
     struct split_brain *own = drill->own;
-    enum fs_status status = drill_run_plan(drill, phase, words, err);
-    status = status == ST_OK ? drill_audit_content(drill, err) : status;
-    own->is_recovered = status == ST_OK;
-    return status;
+    TRY(drill_run_plan(drill, phase, words, err));
+    TRY(drill_audit_content(drill, err));
+    own->is_recovered = true;
+    return ST_OK;
 }
 
 static void conclude(struct drill *drill)

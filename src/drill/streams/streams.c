@@ -129,7 +129,8 @@ static enum fs_status run_rehearse(struct drill *drill, struct drill_phase *phas
     }
     enum fs_status status = streams_run_batches(drill, err);
     add_table(drill);
-    return status == ST_OK ? judge(drill, phase, err) : status;
+    TRY(status);
+    return judge(drill, phase, err);
 }
 
 static enum fs_status run_remove(struct drill *drill, struct drill_phase *phase, struct err *err)
@@ -189,12 +190,10 @@ static void store_result(struct drill *drill)
     struct err err = {0};
     const struct rehearsal_result result = summarise(own);
     own->right.step = STREAMS_STEP_STORE;
-    struct strbuf body;
-    strbuf_init(&body, alloc_heap());
+    TEXT_BUF(body);
     rehearsal_result_print(&result, &body);
     enum fs_status status =
         canary_store_result(own->api, &own->right, REHEARSAL_RESULT_SUBJECT, &body, &err);
-    strbuf_destroy(&body);
     if (journal_status(own->right.journal, own->right.step, status, &err) != ST_OK) {
         drill_conclude(drill->report, "`farshore check` may not show this rehearsal: %s.",
                        err.text);

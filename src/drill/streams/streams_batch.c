@@ -114,9 +114,10 @@ static enum fs_status run_stage(struct drill *drill, const struct plan *plan, bo
         .hooks = {.context = &stage, .on_progress = on_step, .bytes = bytes_of}};
     (void)snprintf(name, sizeof(name), "%zu-%s", own->batches, is_timed ? "failover" : "copy");
     enum fs_status status = dir_make_below(folder, sizeof(folder), own->folder, name, err);
-    status = status == ST_OK ? journal_begin(&options.journal, folder, &own->head, plan->steps,
-                                             plan->step_count, err)
-                             : status;
+    if (status == ST_OK) {
+        status =
+            journal_begin(&options.journal, folder, &own->head, plan->steps, plan->step_count, err);
+    }
     if (status == ST_OK) {
         int64_t begin_ns = clock_mono_ns();
         run_steps(&options, &report);
@@ -154,12 +155,15 @@ static enum fs_status run_batch(struct drill *drill, struct err *err)
     enum fs_status status = run_stage(drill, plan, false, err);
     plan_destroy(plan);
     plan = rehearsal_plan_failover(&own->rehearsal);
-    status = status == ST_OK ? run_stage(drill, plan, true, err) : status;
+    if (status == ST_OK) {
+        status = run_stage(drill, plan, true, err);
+    }
     if (status == ST_OK) {
         compare_streams(drill, plan);
     }
     plan_destroy(plan);
-    return status == ST_OK ? streams_remove(own, &removed, err) : status;
+    TRY(status);
+    return streams_remove(own, &removed, err);
 }
 
 static size_t count_waiting(const struct rehearsal *rehearsal)
@@ -179,11 +183,11 @@ static size_t take_batch(struct streams_drill *own)
     plan.keeps_names = true; /* otherwise a plan needs no space, and none is queried */
     struct wait wait = wait_begin(WAIT_REHEARSAL_SPACE);
     while (count == 0 && !atomic_load(&own->is_stopping) && wait_next(&wait)) {
-        struct plan_live_facts received = {.logins = own->received.logins};
+        AUTO(plan_live_facts_end) struct plan_live_facts received = {.logins =
+                                                                         own->received.logins};
         ready_facts_begin(&received.texts, alloc_heap());
         plan_fetch_capacity(own->api, &plan, &received);
         count = rehearsal_take_batch(&own->rehearsal, &received.room);
-        plan_live_facts_end(&received);
     }
     return count;
 }
@@ -203,10 +207,8 @@ enum fs_status streams_run_batches(struct drill *drill, struct err *err)
 {
     struct streams_drill *own = drill->own;
     pthread_t watcher;
-    enum fs_status status = thread_start(&watcher, watch, own, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(thread_start(&watcher, watch, own, err));
+    enum fs_status status = ST_OK;
     for (size_t count = 0;
          status == ST_OK && count_waiting(&own->rehearsal) > 0 && (count = take_batch(own)) > 0;) {
         drill_log(drill, "  batch %zu: %zu of %zu streams", ++own->batches, count,

@@ -52,12 +52,10 @@ static enum fs_status connect_operator(struct streams_drill *own, const struct c
     }
     const struct operator_options options = {
         .config = config, .name = own->user, .run = own->run, .has_system = true, .cancel_fd = -1};
-    enum fs_status status = operator_open(&own->link, &options, err);
-    if (status == ST_OK) {
-        err_reset(err); /* a login that failed is reported with its streams */
-        own->api = operator_api(own->link);
-    }
-    return status;
+    TRY(operator_open(&own->link, &options, err));
+    err_reset(err); /* a login that failed is reported with its streams */
+    own->api = operator_api(own->link);
+    return ST_OK;
 }
 
 bool streams_find_run(const struct streams_drill *own, char run[LOCK_WORD_BYTES])
@@ -111,9 +109,9 @@ static enum fs_status make_plan(struct streams_drill *own, const struct model *m
             text_copy(own->version, sizeof(own->version), server.version);
         }
     }
-    enum fs_status status = rehearsal_begin(&own->rehearsal, model, plan, own->asked.streams,
-                                            own->asked.request.stream_count, own->token, err);
-    return status == ST_OK ? check_regions(model, plan, err) : status;
+    TRY(rehearsal_begin(&own->rehearsal, model, plan, own->asked.streams,
+                        own->asked.request.stream_count, own->token, err));
+    return check_regions(model, plan, err);
 }
 
 static void on_observed(void *context)
@@ -147,8 +145,12 @@ static enum fs_status observe(struct drill *drill, struct ev_loop *loop,
                                                     .use = AGREE_FOR_PLAN,
                                                     .done = on_observed,
                                                     .context = loop};
-    status = status == ST_OK ? first_look_start(&look, &look_options, err) : status;
-    status = status == ST_OK ? session_start(session, err) : status;
+    if (status == ST_OK) {
+        status = first_look_start(&look, &look_options, err);
+    }
+    if (status == ST_OK) {
+        status = session_start(session, err);
+    }
     if (status == ST_OK) {
         ev_run(loop, 0);
         plan_wait_begin(&wait, options, config, &request, own->api);
@@ -158,6 +160,15 @@ static enum fs_status observe(struct drill *drill, struct ev_loop *loop,
     first_look_stop(&look);
     session_close(session);
     return status;
+}
+
+static enum fs_status query_and_observe(struct drill *drill, struct streams_drill *own,
+                                        const struct options *options, struct ev_loop *loop,
+                                        struct err *err)
+{
+    TRY(plan_ask(options, &own->asked, err));
+    TRY(plan_query_config(options, drill->settings->deployment, &own->asked, err));
+    return observe(drill, loop, options, err);
 }
 
 static enum fs_status plan_failover(struct drill *drill, struct err *err)
@@ -177,13 +188,9 @@ static enum fs_status plan_failover(struct drill *drill, struct err *err)
     }
     struct ev_loop *loop = ev_loop_new(EVFLAG_AUTO);
     if (loop == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
-    enum fs_status status = plan_ask(&options, &own->asked, err);
-    status = status == ST_OK
-                 ? plan_query_config(&options, drill->settings->deployment, &own->asked, err)
-                 : status;
-    status = status == ST_OK ? observe(drill, loop, &options, err) : status;
+    enum fs_status status = query_and_observe(drill, own, &options, loop, err);
     own->standby = status == ST_OK ? own->rehearsal.plan->to : own->standby;
     ev_loop_destroy(loop);
     return status;
@@ -245,19 +252,17 @@ static enum fs_status make_permit(struct streams_drill *own, const struct drill_
     own->head.reason = grounds.reason;
     own->readable = (const char **)calloc(own->rehearsal.count + 1, sizeof(*own->readable));
     if (own->readable == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     for (size_t i = 0, count = 0; i < own->rehearsal.count; i++) {
         if (own->rehearsal.streams[i].state == REHEARSAL_WAITING) {
             own->readable[count++] = own->rehearsal.streams[i].real->mirror;
         }
     }
-    enum fs_status status = permit_make(&own->permit, &grounds, err);
-    if (status == ST_OK) {
-        permit_limit_to_rehearsal(own->permit, own->readable);
-        own->right.permit = own->permit;
-    }
-    return status;
+    TRY(permit_make(&own->permit, &grounds, err));
+    permit_limit_to_rehearsal(own->permit, own->readable);
+    own->right.permit = own->permit;
+    return ST_OK;
 }
 
 /* The journals are apart from those of real runs, so that a killed rehearsal is no unfinished run. */
@@ -272,10 +277,9 @@ static enum fs_status open_journal(struct streams_drill *own, struct err *err)
     if (!state_folder("rehearsal", parent, sizeof(parent))) {
         return err_set(err, ST_IO, "no directory for the journal: set XDG_STATE_HOME or HOME");
     }
-    enum fs_status status = path_join(own->folder, sizeof(own->folder), parent, own->run, err);
-    return status == ST_OK ? journal_begin(&own->right.journal, own->folder, &own->head, steps,
-                                           ARRAY_COUNT(steps), err)
-                           : status;
+    TRY(path_join(own->folder, sizeof(own->folder), parent, own->run, err));
+    return journal_begin(&own->right.journal, own->folder, &own->head, steps, ARRAY_COUNT(steps),
+                         err);
 }
 
 /* The lock of a rehearsal that was just killed looks alive for two heartbeats. */
@@ -309,10 +313,9 @@ enum fs_status streams_prepare(struct drill *drill, struct err *err)
 {
     struct streams_drill *own = drill->own;
     const struct drill_settings *settings = drill->settings;
-    enum fs_status status = connect_operator(own, settings->deployment, err);
-    status = status == ST_OK && !settings->only_cleans ? plan_failover(drill, err) : status;
-    if (status != ST_OK) {
-        return status;
+    TRY(connect_operator(own, settings->deployment, err));
+    if (!settings->only_cleans) {
+        TRY(plan_failover(drill, err));
     }
     (void)snprintf(own->phrase, sizeof(own->phrase), "streams %.64s", own->standby);
     own->head = (struct journal_head){.run = own->run,
@@ -322,7 +325,7 @@ enum fs_status streams_prepare(struct drill *drill, struct err *err)
                                       .operator_ = own->user,
                                       .host = own->host};
     print_preview(own);
-    status = make_permit(own, settings, err);
-    status = status == ST_OK ? open_journal(own, err) : status;
-    return status == ST_OK ? take_lock(own, err) : status;
+    TRY(make_permit(own, settings, err));
+    TRY(open_journal(own, err));
+    return take_lock(own, err);
 }

@@ -17,12 +17,11 @@ static enum fs_status set_latency(struct drill *drill, int64_t latency_ms, struc
 {
     static const char *const links[] = {"rg1-rg2", "rg1-rg3", "rg2-rg3"};
     char value[NUMBER_TEXT_BYTES];
-    enum fs_status status = ST_OK;
     (void)number_print_i64(value, latency_ms);
-    for (size_t i = 0; i < ARRAY_COUNT(links) && status == ST_OK; i++) {
-        status = drill_fault(drill, err, "delay", links[i], value, NULL);
+    for (size_t i = 0; i < ARRAY_COUNT(links); i++) {
+        TRY(drill_fault(drill, err, "delay", links[i], value, NULL));
     }
-    return status;
+    return ST_OK;
 }
 
 static enum fs_status refuse_down(struct err *err)
@@ -54,29 +53,25 @@ static enum fs_status run_level(struct drill *drill, struct drill_phase *phase, 
 {
     struct latency_spike *own = drill->own;
     int64_t recovery_ns = DRILL_UNKNOWN;
-    enum fs_status status = set_latency(drill, latency_ms, err);
+    TRY(set_latency(drill, latency_ms, err));
+    TRY(level_watch(drill, &own->feed, SPIKE_WATCH_NS, &own->level, err));
+    enum fs_status status = set_latency(drill, 0, err);
     if (status == ST_OK) {
-        status = level_watch(drill, &own->feed, SPIKE_WATCH_NS, &own->level, err);
+        status = level_await_recovery(drill, &recovery_ns, err);
     }
-    if (status != ST_OK) {
-        return status;
-    }
-    status = set_latency(drill, 0, err);
-    status = status == ST_OK ? level_await_recovery(drill, &recovery_ns, err) : status;
     spike_report(drill->report, phase, latency_ms * NS_PER_MS, &own->level, recovery_ns);
     if (own->feed.whole.down_lines > 0) {
         return refuse_down(err); /* also one during the recovery */
     }
-    status = status == ST_OK ? check_level(drill, &own->level, err) : status;
-    if (status == ST_OK) {
-        drill_measure(drill->report, phase,
-                      (struct drill_measurement){.name = "RPO",
-                                                 .value = own->level.window.max_rpo_ns,
-                                                 .objective = drill_objective(drill, "rpo")});
-        drill_measure(drill->report, phase,
-                      (struct drill_measurement){.name = "recovery time", .value = recovery_ns});
-    }
-    return status;
+    TRY(status);
+    TRY(check_level(drill, &own->level, err));
+    drill_measure(drill->report, phase,
+                  (struct drill_measurement){.name = "RPO",
+                                             .value = own->level.window.max_rpo_ns,
+                                             .objective = drill_objective(drill, "rpo")});
+    drill_measure(drill->report, phase,
+                  (struct drill_measurement){.name = "recovery time", .value = recovery_ns});
+    return ST_OK;
 }
 
 static enum fs_status run_100ms(struct drill *drill, struct drill_phase *phase, struct err *err)
@@ -106,10 +101,9 @@ static enum fs_status run_count(struct drill *drill, struct drill_phase *phase, 
     return own->feed.whole.down_lines > 0 ? refuse_down(err) : status;
 }
 
-static enum fs_status prepare(struct drill *drill, struct err *err)
+static enum fs_status prepare(struct drill *drill, struct err *)
 {
     struct latency_spike *own = drill->own;
-    (void)err;
     level_feed_start(drill, &own->feed);
     return ST_OK;
 }

@@ -63,10 +63,9 @@ struct watch_wait {
     int64_t length_ns;
 };
 
-static bool is_long_enough(void *context, struct json_span status)
+static bool is_long_enough(void *context, struct json_span)
 {
     const struct watch_wait *wait = context;
-    (void)status;
     return wait->window->longest_run_ns >= wait->length_ns;
 }
 
@@ -75,8 +74,7 @@ enum fs_status level_watch(struct drill *drill, struct level_feed *feed, int64_t
 {
     struct watch_wait wait = {.window = &out->window, .length_ns = length_ns};
     struct json_span lab;
-    struct strbuf before;
-    strbuf_init(&before, alloc_heap());
+    TEXT_BUF(before);
     window_init(&out->window);
     feed->current = &out->window;
     enum fs_status status = drill_lab(drill, "status", &lab, err);
@@ -88,13 +86,13 @@ enum fs_status level_watch(struct drill *drill, struct level_feed *feed, int64_t
         status = status == ST_OK || status == ST_TIMEOUT ? ST_OK
                                                          : err_set(err, status, "%s", cause.text);
     }
-    status = status == ST_OK ? drill_lab(drill, "status", &lab, err) : status;
-    feed->current = NULL;
     if (status == ST_OK) {
-        out->writes = level_writes_between(json_span_buf(&before), lab);
+        status = drill_lab(drill, "status", &lab, err);
     }
-    strbuf_destroy(&before);
-    return status;
+    feed->current = NULL;
+    TRY(status);
+    out->writes = level_writes_between(json_span_buf(&before), lab);
+    return ST_OK;
 }
 
 struct recovery_wait {
@@ -134,12 +132,10 @@ enum fs_status level_await_recovery(struct drill *drill, int64_t *took_ns, struc
 enum fs_status level_count_messages(struct drill *drill, struct drill_phase *phase, struct err *err)
 {
     char acked[DRILL_VALUE_BYTES];
-    enum fs_status status = drill_audit(drill, err);
-    status = status == ST_OK ? level_await_recovery(drill, NULL, err) : status;
-    if (status == ST_OK) {
-        drill_note(phase,
-                   "all %s acknowledged messages are in the origins, and the mirrors have no gaps",
-                   drill_value_text(acked, DRILL_COUNT, drill->report->messages.acked));
-    }
-    return status;
+    TRY(drill_audit(drill, err));
+    TRY(level_await_recovery(drill, NULL, err));
+    drill_note(phase,
+               "all %s acknowledged messages are in the origins, and the mirrors have no gaps",
+               drill_value_text(acked, DRILL_COUNT, drill->report->messages.acked));
+    return ST_OK;
 }

@@ -85,34 +85,27 @@ static enum fs_status set_load(struct drill *drill, int rate_per_s, int64_t byte
     char rate[NUMBER_TEXT_BYTES], bytes[NUMBER_TEXT_BYTES];
     (void)number_print_i64(rate, rate_per_s);
     (void)number_print_i64(bytes, bytes_per_s);
-    enum fs_status status = drill_fault(drill, err, "rate", rate, NULL);
-    return status == ST_OK ? drill_fault(drill, err, "bandwidth", LINK, bytes, NULL) : status;
+    TRY(drill_fault(drill, err, "rate", rate, NULL));
+    return drill_fault(drill, err, "bandwidth", LINK, bytes, NULL);
 }
 
 static enum fs_status drain_backlog(struct drill *drill, int64_t *took_ns, struct err *err)
 {
-    enum fs_status status = set_load(drill, NORMAL_PER_S, 0, err);
-    return status == ST_OK ? level_await_recovery(drill, took_ns, err) : status;
+    TRY(set_load(drill, NORMAL_PER_S, 0, err));
+    return level_await_recovery(drill, took_ns, err);
 }
 
 static enum fs_status try_rate(struct drill *drill, const struct link_plan *link, int rate_per_s,
                                struct outlook *out, struct err *err)
 {
     struct mirror_lag *own = drill->own;
-    enum fs_status status = drain_backlog(drill, NULL, err);
-    if (status == ST_OK) {
-        status = set_load(drill, rate_per_s, link->is_narrow ? narrow_bytes_per_s(drill) : 0, err);
-    }
-    if (status == ST_OK) {
-        drill_pause(&drill->runner, SETTLE_NS);
-        status = level_watch(drill, &own->feed, WINDOW_NS, &own->level, err);
-    }
-    if (status == ST_OK) {
-        *out =
-            outlook_evaluate(&own->level.window, own->level.writes.requested_per_s,
-                             own->level.writes.achieved_per_s, drill_objective(drill, "rpo").value);
-    }
-    return status;
+    TRY(drain_backlog(drill, NULL, err));
+    TRY(set_load(drill, rate_per_s, link->is_narrow ? narrow_bytes_per_s(drill) : 0, err));
+    drill_pause(&drill->runner, SETTLE_NS);
+    TRY(level_watch(drill, &own->feed, WINDOW_NS, &own->level, err));
+    *out = outlook_evaluate(&own->level.window, own->level.writes.requested_per_s,
+                            own->level.writes.achieved_per_s, drill_objective(drill, "rpo").value);
+    return ST_OK;
 }
 
 static bool is_unmeasured(const struct outlook *outlook)
@@ -126,12 +119,8 @@ static enum fs_status measure_normal_rate(struct drill *drill, struct drill_phas
                                           struct err *err)
 {
     const struct mirror_lag *own = drill->own;
-    enum fs_status status = ST_OK;
-    for (int i = 0; i < NORMAL_TRIES && status == ST_OK && is_unmeasured(out); i++) {
-        status = try_rate(drill, link, NORMAL_PER_S, out, err);
-    }
-    if (status != ST_OK) {
-        return status;
+    for (int i = 0; i < NORMAL_TRIES && is_unmeasured(out); i++) {
+        TRY(try_rate(drill, link, NORMAL_PER_S, out, err));
     }
     add_row(drill, link, &own->level.window, out);
     if (is_unmeasured(out)) {
@@ -181,15 +170,10 @@ static enum fs_status run_link(struct drill *drill, struct drill_phase *phase,
 {
     const struct mirror_lag *own = drill->own;
     struct outlook rates[RATES_MAX] = {{.kind = OUTLOOK_UNKNOWN}};
-    enum fs_status status = measure_normal_rate(drill, phase, link, &rates[0], err);
-    for (size_t i = 1; i < link->rate_count && status == ST_OK; i++) {
-        status = try_rate(drill, link, link->rates_per_s[i], &rates[i], err);
-        if (status == ST_OK) {
-            add_row(drill, link, &own->level.window, &rates[i]);
-        }
-    }
-    if (status != ST_OK) {
-        return status;
+    TRY(measure_normal_rate(drill, phase, link, &rates[0], err));
+    for (size_t i = 1; i < link->rate_count; i++) {
+        TRY(try_rate(drill, link, link->rates_per_s[i], &rates[i], err));
+        add_row(drill, link, &own->level.window, &rates[i]);
     }
     report_link(drill, phase, link, rates);
     if (rates[0].kind == OUTLOOK_WILL_BREAK) {
@@ -215,14 +199,12 @@ static enum fs_status run_catch_up(struct drill *drill, struct drill_phase *phas
     const struct mirror_lag *own = drill->own;
     char backlog[DRILL_VALUE_BYTES];
     int64_t took_ns = DRILL_UNKNOWN;
-    enum fs_status status = drain_backlog(drill, &took_ns, err);
-    if (status == ST_OK) {
-        drill_note(phase, "the mirrors copied a backlog of %s messages",
-                   drill_value_text(backlog, DRILL_COUNT, own->level.window.max_lag_msgs));
-        drill_measure(drill->report, phase,
-                      (struct drill_measurement){.name = "catch-up time", .value = took_ns});
-    }
-    return status;
+    TRY(drain_backlog(drill, &took_ns, err));
+    drill_note(phase, "the mirrors copied a backlog of %s messages",
+               drill_value_text(backlog, DRILL_COUNT, own->level.window.max_lag_msgs));
+    drill_measure(drill->report, phase,
+                  (struct drill_measurement){.name = "catch-up time", .value = took_ns});
+    return ST_OK;
 }
 
 static enum fs_status prepare(struct drill *drill, struct err *err)
@@ -230,16 +212,13 @@ static enum fs_status prepare(struct drill *drill, struct err *err)
     struct mirror_lag *own = drill->own;
     char normal[DRILL_VALUE_BYTES], objective[DRILL_VALUE_BYTES];
     struct json_span lab;
-    enum fs_status status = drill_lab(drill, "status", &lab, err);
-    if (status == ST_OK) {
-        own->normal_per_s = level_writes_between(lab, lab).requested_per_s;
-        level_feed_start(drill, &own->feed);
-        drill_conclude(
-            drill->report, "The normal rate is %s, and the RPO objective is %s.",
-            drill_value_text(normal, DRILL_PER_S, own->normal_per_s),
-            drill_value_text(objective, DRILL_TIME, drill_objective(drill, "rpo").value));
-    }
-    return status;
+    TRY(drill_lab(drill, "status", &lab, err));
+    own->normal_per_s = level_writes_between(lab, lab).requested_per_s;
+    level_feed_start(drill, &own->feed);
+    drill_conclude(drill->report, "The normal rate is %s, and the RPO objective is %s.",
+                   drill_value_text(normal, DRILL_PER_S, own->normal_per_s),
+                   drill_value_text(objective, DRILL_TIME, drill_objective(drill, "rpo").value));
+    return ST_OK;
 }
 
 static const struct drill_objective_spec objectives[] = {DRILL_RPO, {0}};
