@@ -61,13 +61,12 @@ static int store_time(struct live_session *live, struct state_store *store, size
                             : "it is not available; `farshore check` shows why");
 }
 
-static int acknowledge(const struct options *options, struct config *config)
+static int acknowledge(const struct options *, struct config *config)
 {
     const struct session_options session = {.config = config, .mode = "status", .is_brief = true};
-    struct live_session live = {0};
+    AUTO(live_session_close) struct live_session live = {0};
     struct err err = {0};
     int code = 0;
-    (void)options;
     if (live_session_open(&live, session, &err) != ST_OK ||
         live_session_look(&live, LIVE_SESSION_DEFAULT_NS, true, AGREE_FOR_STATUS, &err) != ST_OK) {
         code = command_fail(EXIT_UNKNOWN, "acknowledge: %s", err.text);
@@ -81,7 +80,6 @@ static int acknowledge(const struct options *options, struct config *config)
                    : store_time(&live, session_store(live.session),
                                 list_alarms(session_model(live.session)));
     }
-    live_session_close(&live);
     return code;
 }
 

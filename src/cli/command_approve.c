@@ -41,10 +41,8 @@ struct approve_ctx {
 
 /* ---- output ---- */
 
-static void print_line(void *context, enum severity severity, const char *label, const char *text)
+static void print_line(void *, enum severity, const char *label, const char *text)
 {
-    (void)context;
-    (void)severity;
     printf("%-10s %s\n", label, text);
 }
 
@@ -79,8 +77,7 @@ static void put_waiting(const struct approval_value *request, struct json_out *j
 /* The last line of text, or the only JSON document. Returns code. */
 static int finish(const struct approve_ctx *ctx, int code, const char *result, const char *text)
 {
-    struct strbuf out;
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     if (ctx->options->json) {
         struct json_out json = json_out_object(&out);
         json_text(&json, "result", result);
@@ -97,7 +94,6 @@ static int finish(const struct approve_ctx *ctx, int code, const char *result, c
         strbuf_printf(&out, "%s  %s", result, text);
     }
     bool is_written = !out.has_failed && puts(out.text) >= 0 && fflush(stdout) == 0;
-    strbuf_destroy(&out);
     return is_written || ctx->run != NULL ? code : EXIT_OUTPUT;
 }
 
@@ -113,8 +109,7 @@ static int finish_waiting(const struct approve_ctx *ctx)
 {
     char phrase[APPROVAL_PHRASE_BYTES];
     enum approval_state state = ctx->decision.state;
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_put(&text, "To decide: farshore approve ");
     strbuf_put_shell(&text, ctx->request.run);
     if (ctx->run != NULL) {
@@ -125,9 +120,7 @@ static int finish_waiting(const struct approve_ctx *ctx)
         strbuf_put_shell(&text, phrase);
         strbuf_put(&text, " --reason TEXT");
     }
-    int code = finish(ctx, ctx->run != NULL ? EXIT_UNDECIDED : 0, "WAITING", text.text);
-    strbuf_destroy(&text);
-    return code;
+    return finish(ctx, ctx->run != NULL ? EXIT_UNDECIDED : 0, "WAITING", text.text);
 }
 
 /* ---- the decision ---- */
@@ -190,7 +183,6 @@ static int decide(struct approve_ctx *ctx)
     char input[INPUT_BYTES];
     const char *typed = ctx->options->confirm;
     struct err err = {0};
-    struct strbuf text;
     enum fs_status status = check_decider(ctx, &err);
     if (status == ST_OK && typed == NULL) {
         if (ctx->options->json || isatty(STDIN_FILENO) == 0 || isatty(STDOUT_FILENO) == 0) {
@@ -206,12 +198,10 @@ static int decide(struct approve_ctx *ctx)
         return finish_failed(ctx, status, err.text);
     }
     ctx->has_request = false;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_printf(&text, "%s acknowledged the decision, and %s", ctx->run,
                   ctx->decision.state == APPROVAL_REJECTED ? "stops" : "continues");
-    int code = finish(ctx, 0, name_of(&names_approval_state, ctx->decision.state), text.text);
-    strbuf_destroy(&text);
-    return code;
+    return finish(ctx, 0, name_of(&names_approval_state, ctx->decision.state), text.text);
 }
 
 static int find_and_decide(struct approve_ctx *ctx)
@@ -246,7 +236,9 @@ static int connect_and_decide(struct approve_ctx *ctx, const struct config *conf
     struct operator_link *link = NULL;
     struct err err = {0};
     enum fs_status status = nats_lib_open(&err);
-    status = status == ST_OK ? operator_open(&link, &options, &err) : status;
+    if (status == ST_OK) {
+        status = operator_open(&link, &options, &err);
+    }
     if (status == ST_NOT_FOUND) {
         return command_fail(EXIT_CONFIG,
                             "approve needs the login nats.operator.app: %s. `farshore "

@@ -19,11 +19,10 @@ int check_assets(const struct options *options)
     if (options->theme != NULL) {
         status = asset_load_theme(options->theme, &theme, path, &problems, &err);
     }
-    struct keymap *keymap = calloc(1, sizeof(*keymap));
+    AUTO_FREE struct keymap *keymap = calloc(1, sizeof(*keymap));
     if (keymap != NULL && options->keymap != NULL && (status == ST_OK || status == ST_INVALID)) {
         status = asset_load_keymap(options->keymap, keymap, path, &problems, &err);
     }
-    free(keymap);
     return status == ST_OK || status == ST_INVALID ? 0 : usage_error("%s", err.text);
 }
 
@@ -92,10 +91,9 @@ static int check(const struct options *options, enum asset_kind kind, const char
     if (kind == ASSET_THEME) {
         status = asset_load_theme(name, &theme, path, &problems, &err);
     } else {
-        struct keymap *keymap = calloc(1, sizeof(*keymap));
+        AUTO_FREE struct keymap *keymap = calloc(1, sizeof(*keymap));
         status = keymap != NULL ? asset_load_keymap(name, keymap, path, &problems, &err)
-                                : err_set(&err, ST_NO_MEMORY, "out of memory");
-        free(keymap);
+                                : err_no_memory(&err);
     }
     if (status != ST_OK && problems.count == 0) {
         return command_fail(1, "%s", err.text);

@@ -72,11 +72,9 @@ static void *logins_entry(void *context)
     return NULL;
 }
 
-static void on_surveyed(struct ev_loop *loop, ev_async *async, int events)
+static void on_surveyed(struct ev_loop *, ev_async *async, int)
 {
     struct check_ctx *check_ctx = async->data;
-    (void)loop;
-    (void)events;
     check_ctx->is_surveyed = true;
 }
 
@@ -97,13 +95,12 @@ static struct check_style find_style(const struct options *options)
 /* Returns the exit code. */
 static int print_report(struct check_ctx *check_ctx)
 {
-    struct ready_report report;
-    struct strbuf out;
+    AUTO(ready_report_end) struct ready_report report = {0};
     const char *name = check_ctx->config->name;
     const struct check_args *args = check_ctx->options->own;
     check_evaluate(check_ctx->config, session_model(check_ctx->live.session), &check_ctx->inputs,
                    &report);
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     if (check_ctx->options->json) {
         check_json(&report, name, &out);
         strbuf_put_char(&out, '\n');
@@ -118,10 +115,7 @@ static int print_report(struct check_ctx *check_ctx)
     if (!out.has_failed) {
         (void)fwrite(out.text, 1, out.length, stdout); /* main() reports a write error */
     }
-    int code = out.has_failed ? STATUS_UNKNOWN : ready_exit_code(&report);
-    strbuf_destroy(&out);
-    ready_report_end(&report);
-    return code;
+    return out.has_failed ? STATUS_UNKNOWN : ready_exit_code(&report);
 }
 
 /* Keep observing until the thread has ended. A signal cancels it. */

@@ -93,8 +93,7 @@ static int write_config(const struct discovery *found, const struct options *opt
     const struct config_args *args = options->own;
     struct err err = {0};
     struct config config;
-    struct strbuf yaml;
-    strbuf_init(&yaml, alloc_heap());
+    TEXT_BUF(yaml);
     discovery_put_yaml(found, &yaml);
     enum fs_status status = discovery_parse(&yaml, &config);
     if (status == ST_OK && args->kube.contexts.count > 0) {
@@ -111,7 +110,6 @@ static int write_config(const struct discovery *found, const struct options *opt
         fprintf(stderr, "farshore: %s\n", err.text);
         status = err.status;
     }
-    strbuf_destroy(&yaml);
     return status == ST_OK ? 0 : EXIT_CONFIG;
 }
 
@@ -134,8 +132,7 @@ static const char *command_to_suggest(const struct discovery *found)
 static void print_report(const struct discovery *found, const struct options *options,
                          const char *path, const struct strbuf *kube_report)
 {
-    struct strbuf out;
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     if (found->region_count > 0) {
         discovery_put_summary(found, &out);
         discovery_put_region_warnings(found, &out);
@@ -156,7 +153,6 @@ static void print_report(const struct discovery *found, const struct options *op
         strbuf_put(&out, " ");
     }
     printf("%s%s\n", out.text, command_to_suggest(found));
-    strbuf_destroy(&out);
 }
 
 static void use_template_login(struct config_login *login, const struct options *options)
@@ -177,7 +173,9 @@ static int discover(struct discovery *found)
     struct err err = {0};
     enum fs_status status = discovery_run(found, &err);
     (void)nats_lib_close(CLOSE_MS, NULL);
-    status = status == ST_OK ? discovery_refuse_lone_edge(found, &err) : status;
+    if (status == ST_OK) {
+        status = discovery_refuse_lone_edge(found, &err);
+    }
     if (status != ST_OK) {
         fprintf(stderr, "farshore: %s\nfarshore: no configuration was written\n", err.text);
     }
@@ -222,13 +220,11 @@ static int init(const struct options *options)
     } else if (code == 0) {
         code = discover(found);
     }
-    struct strbuf kube_report;
-    strbuf_init(&kube_report, alloc_heap());
+    TEXT_BUF(kube_report);
     code = code == 0 ? write_config(found, options, path, &kube_report) : code;
     if (code == 0) {
         print_report(found, options, path, &kube_report);
     }
-    strbuf_destroy(&kube_report);
     discovery_free(found);
     return code;
 }
@@ -239,11 +235,10 @@ static int check(const struct options *options, const char *file)
 {
     char path[4096];
     struct config config;
-    struct config_problems *problems = calloc(1, sizeof(*problems));
+    AUTO_FREE struct config_problems *problems = calloc(1, sizeof(*problems));
     if (problems == NULL ||
         !config_find(file != NULL ? file : options->config, path, sizeof(path))) {
         fputs("farshore: no configuration was found: pass its FILE\n", stderr);
-        free(problems);
         return EXIT_CONFIG;
     }
     enum fs_status status = config_load(path, &config, problems);
@@ -263,18 +258,14 @@ static int check(const struct options *options, const char *file)
         hint_at_init(status, options->config != NULL || file != NULL);
     }
     config_destroy(&config);
-    free(problems);
     return status == ST_OK ? 0 : EXIT_CONFIG;
 }
 
-static int show(const struct options *options, struct config *config)
+static int show(const struct options *, struct config *config)
 {
-    struct strbuf out;
-    (void)options;
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     config_show(config, &out);
     printf("# %s\n%s", config->path, out.text);
-    strbuf_destroy(&out);
     return 0;
 }
 
@@ -282,31 +273,27 @@ static int print_rbac(const struct options *options, struct config *config)
 {
     const struct config_args *args = options->own;
     struct err err = {0};
-    struct strbuf out;
     if (!config_kube_is_used(config)) {
         return command_fail(EXIT_CONFIG,
                             "%s has no kubernetes.clusters; \"farshore config init --kube-context "
                             "REGION=NAME\" writes that section",
                             config->path);
     }
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     int code = setup_rbac_put(&out, config, &args->subjects, &err) != ST_OK
                    ? usage_error("%s", err.text)
                : out.has_failed ? command_fail(EXIT_OUTPUT, "out of memory")
                                 : 0;
     fputs(code == 0 ? out.text : "", stdout);
-    strbuf_destroy(&out);
     return code;
 }
 
 static int print_schema(void)
 {
-    struct strbuf out;
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     config_put_json_schema(&out);
     int code = out.has_failed ? command_fail(EXIT_OUTPUT, "out of memory") : 0;
     fputs(code == 0 ? out.text : "", stdout);
-    strbuf_destroy(&out);
     return code;
 }
 

@@ -213,13 +213,13 @@ static int read_objectives(const struct drill_args *args, struct drill_session *
 static int read_baselines(const char *path, struct drill_session *session)
 {
     static struct baselines baselines;
-    struct strbuf text;
     struct err err = {.status = ST_OK};
     bool has_match = false;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     enum fs_status status = text_file_read(path, FILE_WAIT, BASELINE_FILE_BYTES, &text, NULL, &err);
-    status = status == ST_OK ? baselines_parse(json_span_buf(&text), &baselines, &err) : status;
-    strbuf_destroy(&text);
+    if (status == ST_OK) {
+        status = baselines_parse(json_span_buf(&text), &baselines, &err);
+    }
     if (status != ST_OK) {
         return usage_error("--compare %s: %s; expected a report that `farshore drill --json` wrote",
                            path, err.text);
@@ -237,10 +237,9 @@ static int read_baselines(const char *path, struct drill_session *session)
 
 static int print_report(const struct drill_args *args, const struct drill_suite *suite, FILE *file)
 {
-    struct strbuf text, json;
     bool is_json_file = args->report != NULL && ends_with(args->report, ".json");
-    strbuf_init(&text, alloc_heap());
-    strbuf_init(&json, alloc_heap());
+    TEXT_BUF(text);
+    TEXT_BUF(json);
     drill_suite_markdown(suite, &text);
     drill_suite_json(suite, &json);
     if (file != NULL) {
@@ -251,8 +250,6 @@ static int print_report(const struct drill_args *args, const struct drill_suite 
         (void)fputs(args->json ? json.text : text.text, stdout);
     }
     bool has_failed = text.has_failed || json.has_failed;
-    strbuf_destroy(&text);
-    strbuf_destroy(&json);
     return has_failed ? EXIT_OUTPUT : 0;
 }
 
@@ -261,7 +258,6 @@ static int print_report(const struct drill_args *args, const struct drill_suite 
 static int print_list(const struct options *options)
 {
     const struct drill_args *args = options->own;
-    struct strbuf out;
     struct drill_args others = *args;
     others.json = false;
     const char *option = option_first_given(own_table, &others, NULL);
@@ -269,12 +265,10 @@ static int print_list(const struct options *options)
     if (option != NULL) {
         return usage_error("drill list does not take %s", option);
     }
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     (args->json ? drill_list_json : drill_list_text)(&out);
     (void)fputs(out.text, stdout);
-    int code = out.has_failed ? EXIT_OUTPUT : 0;
-    strbuf_destroy(&out);
-    return code;
+    return out.has_failed ? EXIT_OUTPUT : 0;
 }
 
 static int run_session(const struct options *options, struct drill_session *session)

@@ -241,7 +241,7 @@ static int verify(const char *path, struct export_job *job, struct recording_rep
 static int export_file(const struct options *options, const struct listed_incident *source,
                        struct export_job *job)
 {
-    struct recording_report *report = NULL;
+    AUTO_FREE struct recording_report *report = NULL;
     struct output output = {.is_open = false};
     int code = find_span(options->own, source, job);
     code = code == 0 ? open_output(options, &output, &job->out) : code;
@@ -251,7 +251,6 @@ static int export_file(const struct options *options, const struct listed_incide
         int closed = output_close(&output, job->out, code == 0 || code == EXIT_LOST);
         code = closed != 0 ? closed : code;
     }
-    free(report);
     return code;
 }
 

@@ -54,9 +54,8 @@ static const struct option_group own_options = {.table = own_table,
 
 static volatile sig_atomic_t is_ending;
 
-static void on_signal(int number)
+static void on_signal(int)
 {
-    (void)number;
     is_ending = 1;
 }
 
@@ -119,16 +118,14 @@ static void print_line(const char *line)
 
 static enum fs_status watch_domain(const struct gate_options *gate, struct err *err)
 {
-    struct gate_store store;
+    AUTO(gate_store_end) struct gate_store store = {0};
     const struct domain_watcher_options watcher = {.config = gate->config,
                                                    .region = gate->region,
                                                    .folder = store.aside,
                                                    .print = print_line,
                                                    .is_ending = &is_ending};
-    enum fs_status status = gate_store_locate(&store, gate->store, err);
-    status = status == ST_OK ? domain_watcher_run(&watcher, err) : status;
-    gate_store_end(&store);
-    return status;
+    TRY(gate_store_locate(&store, gate->store, err));
+    return domain_watcher_run(&watcher, err);
 }
 
 static enum fs_status watch(const struct gate_options *gate, struct err *err)
@@ -145,7 +142,7 @@ static enum fs_status watch(const struct gate_options *gate, struct err *err)
 static int pass_gate(const struct options *options, const char *key, bool is_watcher)
 {
     const struct gate_args *args = options->own;
-    struct config config = {0};
+    AUTO(config_destroy) struct config config = {0};
     struct err err = {0};
     const struct gate_options gate = {.config = &config,
                                       .store = args->store,
@@ -167,7 +164,6 @@ static int pass_gate(const struct options *options, const char *key, bool is_wat
         code = command_fail(err.status == ST_INVALID ? EXIT_CONFIG : EXIT_REFUSED, "gate: %s",
                             err.text);
     }
-    config_destroy(&config);
     return code;
 }
 

@@ -10,7 +10,6 @@
 #include <string.h>
 
 #include "commands.h"
-#include "farshore/base/alloc.h"
 #include "farshore/base/duration.h"
 #include "farshore/record/recorder.h"
 #include "farshore/report/incident_list.h"
@@ -108,18 +107,16 @@ int incident_choose(const struct options *options, const char *which, struct lis
 static int run_incidents(const struct options *options)
 {
     struct incident_list list = {0};
-    struct strbuf text;
     if (options->operand_count > 1) {
         return usage_error("incidents takes one file or folder");
     }
     int code = read_list(options, 0, &list);
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (code == 0 || code == EXIT_UNREAD) {
         (options->json ? incident_list_json : incident_list_text)(&list, &text);
         (void)fputs(text.text, stdout);
     }
     code = text.has_failed ? command_fail(EXIT_NO_RECORDING, "out of memory") : code;
-    strbuf_destroy(&text);
     free(list.rows);
     return code;
 }

@@ -81,9 +81,8 @@ struct keep {
     int64_t reread_ns; /* is_over() leaves the journal alone until then */
 };
 
-static void on_signal(int number)
+static void on_signal(int)
 {
-    (void)number;
     is_ended = 1;
 }
 
@@ -181,7 +180,7 @@ static enum fs_status take_only_step(struct keep *keep, const char *id, const ch
 {
     keep->fences = malloc(sizeof(*keep->fences));
     if (keep->fences == NULL) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     keep->fences[keep->fence_count++] =
         (struct plan_step){.kind = DO_KEEP, .id = id, .title = title};
@@ -190,9 +189,9 @@ static enum fs_status take_only_step(struct keep *keep, const char *id, const ch
 
 static enum fs_status read_kubernetes_run(struct keep *keep, struct err *err)
 {
-    enum fs_status status = read_run_journal(keep, &keep->logged, err);
-    if (status != ST_OK || keep->logged == NULL) {
-        return status;
+    TRY(read_run_journal(keep, &keep->logged, err));
+    if (keep->logged == NULL) {
+        return ST_OK;
     }
     keep->head = keep->logged->head;
     keep->head.run = keep->options->operands[0];
@@ -219,9 +218,7 @@ static enum fs_status read_return(struct keep *keep, struct err *err)
             "there is no run or region %s; without the run's journal, name the old region",
             operand);
     }
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(status);
     keep->head = keep->logged != NULL ? keep->logged->head : keep->head;
     return keep->head.from != NULL && keep->head.to != NULL
                ? take_only_step(keep, DOMAIN_KEEPER_STEP, "fence the replaced origins", err)
@@ -240,10 +237,7 @@ static enum fs_status read_run(struct keep *keep, struct err *err)
     if (watches_return(keep)) {
         return read_return(keep, err);
     }
-    enum fs_status status = read_run_journal(keep, &keep->logged, err);
-    if (status != ST_OK) {
-        return status;
-    }
+    TRY(read_run_journal(keep, &keep->logged, err));
     keep->head = keep->logged != NULL ? keep->logged->head : keep->head;
     if (keep->logged == NULL) {
         return err_set(err, ST_NOT_FOUND, "there is no run %s", keep->options->operands[0]);
@@ -336,13 +330,11 @@ static enum fs_status open_servers(struct keep *keep, struct err *err)
                                              .run = head->run,
                                              .has_system = true,
                                              .cancel_fd = -1};
-    enum fs_status status = head->sentence != NULL
-                                ? permit_make(&keep->permit, &grounds, err)
-                                : err_set(err, ST_REFUSED, "run %s was never confirmed", head->run);
-    status = status == ST_OK ? operator_open(&keep->link, &servers, err) : status;
-    if (status != ST_OK) {
-        return status;
+    if (head->sentence == NULL) {
+        return err_set(err, ST_REFUSED, "run %s was never confirmed", head->run);
     }
+    TRY(permit_make(&keep->permit, &grounds, err));
+    TRY(operator_open(&keep->link, &servers, err));
     /* A run that deletes origins also removes their fences. Its watchdog therefore treats that run
      * as a foreign lock holder, and waits for it. */
     bool is_retiring = keep->logged == NULL ||
@@ -435,10 +427,9 @@ static pid_t detach(const struct keep *keep)
 
 /* ---- the command ---- */
 
-static void print_line(void *context, const char *line)
+static void print_line(void *, const char *line)
 {
     char time[DURATION_TEXT_BYTES];
-    (void)context;
     (void)time_print_iso(time, clock_wall_ns());
     (void)printf("%s %s\n", time, line);
     (void)fflush(stdout);
@@ -531,11 +522,9 @@ static int work(struct keep *keep)
 /* The process that already watches this run's fences; 0 if none is found. */
 static pid_t find_other(const struct keep *keep)
 {
-    struct watchdogs found;
+    AUTO(watchdogs_free) struct watchdogs found = {0};
     (void)watchdogs_find(keep->head.run, &found, NULL);
-    pid_t pid = found.count > 0 ? found.rows[0].pid : 0;
-    watchdogs_free(&found);
-    return pid;
+    return found.count > 0 ? found.rows[0].pid : 0;
 }
 
 static int begin(struct keep *keep)
@@ -544,7 +533,9 @@ static int begin(struct keep *keep)
     char lab_dir[PLACE_BYTES];
     keep->is_in_lab = lab_of(&keep->config, lab_dir, sizeof(lab_dir)) != NULL;
     enum fs_status status = read_run(keep, &err);
-    status = status == ST_OK ? open_journal(keep, &err) : status;
+    if (status == ST_OK) {
+        status = open_journal(keep, &err);
+    }
     pid_t other = status == ST_REFUSED && keep->head.run != NULL ? find_other(keep) : 0;
     if (other > 0 && keep->options->detach) { /* a resumed run starts it again */
         (void)printf("%ld\n", (long)other);

@@ -213,7 +213,7 @@ enum fs_status command_line_parse(int argc, char **argv, struct command_line *ou
                                    .set_count = all.count};
     *out = (struct command_line){.command = command_find("")};
     if (!place_values(&all, guess_command(parser), options)) {
-        return err_set(err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(err);
     }
     for (enum option_result result = option_next(&parser); result != OPTION_END;
          result = option_next(&parser)) {

@@ -41,13 +41,11 @@ static bool test_webhook(const struct config *config, const struct config_webhoo
 
 static int unknown_webhook(const char *name, const struct config_webhook *rows, size_t count)
 {
-    struct strbuf names;
-    strbuf_init(&names, alloc_heap());
+    TEXT_BUF(names);
     for (size_t i = 0; i < count; i++) {
         strbuf_printf(&names, "%s%s", i > 0 ? ", " : "", rows[i].name);
     }
     int code = usage_error("no webhook is named \"%s\"; the names are: %s", name, names.text);
-    strbuf_destroy(&names);
     return code;
 }
 

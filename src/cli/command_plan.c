@@ -94,8 +94,7 @@ static void *open_entry(void *context)
 static int print(const struct plan_command *cmd, const struct plan *plan,
                  const struct guard_report *report)
 {
-    struct strbuf out;
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     if (cmd->options->json) {
         plan_json(plan, report, &out);
         strbuf_put_char(&out, '\n');
@@ -106,9 +105,7 @@ static int print(const struct plan_command *cmd, const struct plan *plan,
     if (!out.has_failed) {
         (void)fwrite(out.text, 1, out.length, stdout); /* main() reports a write error */
     }
-    int code = out.has_failed ? EXIT_NO_PLAN : guard_exit_code(plan, report);
-    strbuf_destroy(&out);
-    return code;
+    return out.has_failed ? EXIT_NO_PLAN : guard_exit_code(plan, report);
 }
 
 /* Print the plan with its tail counts, or export the tails. Long streams may take minutes. */
@@ -139,7 +136,7 @@ static int print_with_tails(struct plan_command *cmd, struct plan *plan,
 /* Returns the exit code. */
 static int print_plan(struct plan_command *cmd)
 {
-    struct plan_gathered gathered;
+    AUTO(plan_gathered_end) struct plan_gathered gathered = {0};
     struct guard_report report;
     const struct model *model = session_model(cmd->live.session);
     const struct plan_sources sources = {
@@ -153,10 +150,10 @@ static int print_plan(struct plan_command *cmd)
         .listener = {.on_wait = plan_progress_say, .context = &cmd->progress}};
     atomic_store(&cmd->progress.phase, PHASE_QUERYING);
     plan_gather(model, &sources, &gathered);
-    struct plan *plan = plan_make(model, &gathered.facts, &cmd->asked->request, alloc_heap());
+    AUTO(plan_destroy_at) struct plan *plan =
+        plan_make(model, &gathered.facts, &cmd->asked->request, alloc_heap());
     if (plan == NULL) {
         fputs("farshore: out of memory\n", stderr);
-        plan_gathered_end(&gathered);
         return EXIT_NO_PLAN;
     }
     dns_records_print(cmd->records, plan);
@@ -164,8 +161,6 @@ static int print_plan(struct plan_command *cmd)
     guard_find_offer(model, &gathered.facts, &cmd->asked->request, plan, &report);
     int code = print_with_tails(cmd, plan, &report);
     guard_report_end(&report);
-    plan_destroy(plan);
-    plan_gathered_end(&gathered);
     return code;
 }
 
@@ -189,10 +184,9 @@ static void end_opening(struct plan_command *cmd)
     }
 }
 
-static void on_opened(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_opened(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct plan_command *cmd = timer->data;
-    (void)events;
     if (atomic_load(&cmd->has_opened)) {
         ev_break(loop, EVBREAK_ALL);
     } else if (clock_mono_ns() >= cmd->open_until_ns && cmd->cancel_fd >= 0) {
@@ -278,8 +272,8 @@ int command_plan(const struct options *options)
     if (verb_check_options(options) != 0) {
         return EXIT_USAGE;
     }
-    struct config config = {0};
-    struct plan_asked asked;
+    AUTO(config_destroy) struct config config = {0};
+    AUTO(plan_ask_end) struct plan_asked asked = {0};
     struct err err = {0};
     int code = plan_ask(options, &asked, &err) == ST_OK ? 0 : usage_error("%s", err.text);
     code = code == 0 ? load_config(options, &config) : code;
@@ -287,8 +281,6 @@ int command_plan(const struct options *options)
         code = usage_error("%s", err.text);
     }
     code = code == 0 ? observe(options, &config, &asked) : code;
-    plan_ask_end(&asked);
-    config_destroy(&config);
     return code;
 }
 

@@ -86,7 +86,7 @@ static void choose_region(struct return_ctx *return_ctx)
     }
 }
 
-static void on_poll(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_poll(struct ev_loop *loop, ev_timer *timer, int)
 {
     struct return_ctx *return_ctx = timer->data;
     choose_region(return_ctx);
@@ -96,7 +96,6 @@ static void on_poll(struct ev_loop *loop, ev_timer *timer, int events)
     int64_t age_ns = clock_mono_ns() - return_ctx->began_ns;
     size_t region = find_region(return_ctx);
     struct return_view view = {0};
-    (void)events;
     if (region != SIZE_MAX) {
         view_return(session_model(return_ctx->live.session), region, &view);
     }
@@ -127,8 +126,7 @@ static bool copy_streams(const struct return_ctx *return_ctx, struct streams *ou
 {
     const struct model *model = session_model(return_ctx->live.session);
     size_t region = find_region(return_ctx);
-    struct strbuf names;
-    strbuf_init(&names, alloc_heap());
+    TEXT_BUF(names);
     for (size_t at = 0; region != SIZE_MAX && out->count < STREAMS_MAX &&
                         view_return_stream(model, region, &at, &out->rows[out->count]);) {
         struct return_stream *row = &out->rows[out->count++];
@@ -145,7 +143,6 @@ static bool copy_streams(const struct return_ctx *return_ctx, struct streams *ou
             at += strlen(at) + 1;
         }
     }
-    strbuf_destroy(&names);
     return out->names != NULL;
 }
 
@@ -192,7 +189,7 @@ static int refuse(const struct return_ctx *return_ctx, const char *text)
 /* Closes the session first: lab_return() polls the servers itself. */
 static int run_return(struct return_ctx *return_ctx, const char *lab_dir)
 {
-    struct streams *streams = calloc(1, sizeof(*streams));
+    AUTO_FREE struct streams *streams = calloc(1, sizeof(*streams));
     bool is_taken = streams != NULL && copy_streams(return_ctx, streams);
     int code = EXIT_REFUSED;
     session_close(return_ctx->live.session);
@@ -213,7 +210,6 @@ static int run_return(struct return_ctx *return_ctx, const char *lab_dir)
     if (streams != NULL) {
         free(streams->names);
     }
-    free(streams);
     return code;
 }
 
@@ -289,7 +285,7 @@ bool is_return(const struct options *options)
 
 int command_return(const struct options *options, bool is_run)
 {
-    struct config config = {0};
+    AUTO(config_destroy) struct config config = {0};
     char lab_dir[4096];
     struct return_ctx return_ctx = {.options = options, .config = &config};
     int code = check_options(options);
@@ -309,6 +305,5 @@ int command_return(const struct options *options, bool is_run)
         code = EXIT_REFUSED;
     }
     code = code == 0 ? observe_and_return(&return_ctx, &config, lab) : code;
-    config_destroy(&config);
     return code;
 }

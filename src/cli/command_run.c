@@ -60,11 +60,9 @@ static void print(struct run_command *cmd, struct strbuf *line)
     strbuf_destroy(line);
 }
 
-static void on_rest(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_rest(struct ev_loop *, ev_timer *timer, int)
 {
     struct run_command *cmd = timer->data;
-    (void)loop;
-    (void)events;
     (void)plain_out_send(&cmd->out);
 }
 
@@ -218,7 +216,7 @@ static void put_end_text(const struct live_run_end *end, const struct gap_view *
 
 static void print_end(struct run_command *cmd, const struct live_run_end *end)
 {
-    struct strbuf line, resume, replan;
+    struct strbuf line;
     struct gap_view view;
     const struct gap_view *gap =
         view_gap(session_model(cmd->session), RUN_HERE, &view) ? &view : NULL;
@@ -227,8 +225,8 @@ static void print_end(struct run_command *cmd, const struct live_run_end *end)
     cmd->code = end->result == RESULT_DONE      ? 0
                 : end->result == RESULT_STOPPED ? EXIT_STOPPED
                                                 : EXIT_REFUSED;
-    strbuf_init(&resume, alloc_heap());
-    strbuf_init(&replan, alloc_heap());
+    TEXT_BUF(resume);
+    TEXT_BUF(replan);
     if (end->result == RESULT_STOPPED) {
         put_resume(cmd->options, end->run, &resume);
         put_replan(end, &replan);
@@ -237,11 +235,9 @@ static void print_end(struct run_command *cmd, const struct live_run_end *end)
         put_end_json(end, gap, resume.length > 0 ? resume.text : NULL,
                      replan.length > 0 ? replan.text : NULL, &line);
     } else {
-        struct strbuf text;
-        strbuf_init(&text, alloc_heap());
+        TEXT_BUF(text);
         put_end_text(end, gap, verb_of(cmd->asked->request.verb), &text);
         command_put_advice(cmd->options->config, text.text, &line);
-        strbuf_destroy(&text);
         if (resume.length > 0 && end->dead_region != NULL) {
             strbuf_printf(&line, "\nTo resume if %s returns before a failover: %s",
                           end->dead_region, resume.text);
@@ -252,8 +248,6 @@ static void print_end(struct run_command *cmd, const struct live_run_end *end)
             strbuf_printf(&line, "\nTo resume: %s", resume.text);
         }
     }
-    strbuf_destroy(&resume);
-    strbuf_destroy(&replan);
     print(cmd, &line);
 }
 
@@ -264,9 +258,8 @@ static void on_ended(void *context, const struct live_run_end *end)
     ev_break(cmd->loop, EVBREAK_ALL);
 }
 
-static void on_waiting(void *context, const char *text)
+static void on_waiting(void *, const char *text)
 {
-    (void)context;
     fprintf(stderr, "farshore: %s\n", text);
 }
 
@@ -302,10 +295,9 @@ static void on_looked(void *context)
     live_run_proceed(((struct run_command *)context)->live);
 }
 
-static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_signal(struct ev_loop *, ev_signal *signal, int)
 {
     struct run_command *cmd = signal->data;
-    (void)events;
     if (signal->signum == SIGHUP) {
         return;
     }
@@ -314,7 +306,6 @@ static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
               stderr);
         return;
     }
-    (void)loop;
     live_run_stop(cmd->live);
     on_waiting(cmd, "interrupted; the run stops after the steps in progress");
 }
@@ -341,9 +332,9 @@ static enum fs_status start_session(struct run_command *cmd, struct err *err)
                                             .use = plan_look_use(&cmd->asked->request),
                                             .done = on_looked,
                                             .context = cmd};
-    enum fs_status status = first_look_start(&cmd->look, &look, err);
-    status = status == ST_OK ? session_start(cmd->session, err) : status;
-    return status == ST_OK ? begin_run(cmd, err) : status;
+    TRY(first_look_start(&cmd->look, &look, err));
+    TRY(session_start(cmd->session, err));
+    return begin_run(cmd, err);
 }
 
 /* Restore default signal handling, so that a signal can end the final wait for a slow reader. */
@@ -364,7 +355,9 @@ static void run(struct run_command *cmd)
                                             .is_brief = cmd->options->for_ns <= 0,
                                             .interval_ns = cmd->options->interval_ns};
     enum fs_status status = nats_lib_open(&err);
-    status = status == ST_OK ? session_open(&session, &cmd->session, &err) : status;
+    if (status == ST_OK) {
+        status = session_open(&session, &cmd->session, &err);
+    }
     if (status == ST_OK) {
         start_watchers(cmd);
         status = start_session(cmd, &err);

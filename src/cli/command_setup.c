@@ -167,12 +167,10 @@ static int print_unit(const char *name)
         return unknown_word("part of setup unit", name, names, SETUP_UNITS);
     }
     char program[FILE_PATH_BYTES];
-    struct strbuf out;
     (void)system_program_path(program);
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     setup_advise_unit((enum setup_unit)unit, program, &out);
     bool is_whole = flush_text(&out);
-    strbuf_destroy(&out);
     return is_whole ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
 }
 
@@ -215,8 +213,7 @@ static int print_gate(const struct options *options, const struct config *config
     if (setup_gate_check(&gate, &err) != ST_OK) {
         return usage_error("setup gate: %s", err.text);
     }
-    struct strbuf out;
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     int code = EXIT_CONFIG;
     if (setup_gate_put(&gate, &out, &err) == ST_OK) {
         code = flush_text(&out) ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
@@ -229,7 +226,6 @@ static int print_gate(const struct options *options, const struct config *config
     } else {
         fprintf(stderr, "farshore: setup gate: %s\n", err.text);
     }
-    strbuf_destroy(&out);
     return code;
 }
 
@@ -241,7 +237,6 @@ static int print_for_domains(const struct options *options, const struct config 
     const char *part = options->operand_count > 1 ? options->operands[1] : NULL;
     const struct config_region *regions = config->regions.rows;
     struct setup_domains domains = {0};
-    struct strbuf out;
     if (part != NULL && find_word(part, parts, ARRAY_COUNT(parts)) == ARRAY_COUNT(parts)) {
         return unknown_word("form", part, parts, ARRAY_COUNT(parts));
     }
@@ -255,7 +250,7 @@ static int print_for_domains(const struct options *options, const struct config 
                             "configuration needs a primary and a standby with a `domain` each",
                             word);
     }
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     for (size_t i = 0; i < ARRAY_COUNT(parts); i++) {
         if (part == NULL) {
             strbuf_printf(&out, "%s# ---- farshore setup %s %s ----\n", i > 0 ? "\n" : "", word,
@@ -267,7 +262,6 @@ static int print_for_domains(const struct options *options, const struct config 
         }
     }
     bool is_whole = flush_text(&out);
-    strbuf_destroy(&out);
     return is_whole ? SETUP_EXIT_DONE : SETUP_EXIT_UNKNOWN;
 }
 
@@ -474,17 +468,19 @@ static enum fs_status upgrade_mirrors(struct setup_ctx *ctx, const struct permit
 static enum fs_status create(struct setup_ctx *ctx, const struct permit *permit)
 {
     struct setup_state *state = &ctx->state;
-    enum fs_status status = create_own(ctx, state->far, permit);
-    if (status == ST_OK && setup_missing_own(state) > 0 && setup_is_spread(&state->facts)) {
-        status = spread_own(ctx, permit); /* which restores them from their copies */
+    TRY(create_own(ctx, state->far, permit));
+    if (setup_missing_own(state) > 0 && setup_is_spread(&state->facts)) {
+        TRY(spread_own(ctx, permit)); /* which restores them from their copies */
     }
-    status = status == ST_OK ? create_own(ctx, state, permit) : status;
-    status = status == ST_OK ? create_mirrors(ctx, permit) : status;
-    if (status == ST_OK && setup_is_spread_missing(state)) {
+    TRY(create_own(ctx, state, permit));
+    TRY(create_mirrors(ctx, permit));
+    enum fs_status status = ST_OK;
+    if (setup_is_spread_missing(state)) {
         status = spread_own(ctx, permit);
         state->spread.state = status == ST_OK ? SETUP_MIRROR_CREATED : SETUP_MIRROR_FAILED;
     }
-    return status == ST_OK ? upgrade_mirrors(ctx, permit) : status;
+    TRY(status);
+    return upgrade_mirrors(ctx, permit);
 }
 
 /* False without memory. */
@@ -524,7 +520,7 @@ static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *st
         return ST_OK;
     }
     if (!find_copies(ctx, state)) {
-        return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(&ctx->err);
     }
     if (state->query_error[0] != '\0') {
         return ST_OK;
@@ -557,23 +553,24 @@ static enum fs_status find_missing(struct setup_ctx *ctx, struct setup_state *st
         setup_spread_find(state, ctx->api);
     }
     count_snapshots(state);
-    return status == ST_OK ? setup_fit(state, &ctx->err) : status;
+    TRY(status);
+    return setup_fit(state, &ctx->err);
 }
 
 static enum fs_status find_all(struct setup_ctx *ctx)
 {
-    enum fs_status status = find_missing(ctx, ctx->state.far);
-    status = status == ST_OK ? find_missing(ctx, &ctx->state) : status;
-    for (struct setup_state *one = &ctx->state;
-         status == ST_OK && one != NULL && one->facts.far != NULL; one = one->far) {
+    TRY(find_missing(ctx, ctx->state.far));
+    TRY(find_missing(ctx, &ctx->state));
+    for (struct setup_state *one = &ctx->state; one != NULL && one->facts.far != NULL;
+         one = one->far) {
         if (!setup_reservations_find(&one->facts, one->facts.far,
                                      one->wants_mirrors ? &one->mirrors : NULL,
                                      &one->reservations)) {
-            return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
+            return err_no_memory(&ctx->err);
         }
         setup_mirrors_limit(&one->reservations, &one->patterns);
     }
-    return status;
+    return ST_OK;
 }
 
 /* Without an operator, nothing is created on the basis of incomplete facts. */
@@ -596,7 +593,9 @@ static enum fs_status check_unattended(struct setup_ctx *ctx)
 static int set_up_unattended(struct setup_ctx *ctx)
 {
     enum fs_status status = find_all(ctx);
-    status = status == ST_OK ? check_unattended(ctx) : status;
+    if (status == ST_OK) {
+        status = check_unattended(ctx);
+    }
     struct permit *permit = status == ST_OK ? confirm(ctx) : NULL;
     if (permit != NULL) {
         status = create_mirrors(ctx, permit);
@@ -614,7 +613,7 @@ static int erase_replaced(struct setup_ctx *ctx)
 {
     struct permit *permit = confirm(ctx);
     if (permit == NULL) {
-        return fail(ctx, err_set(&ctx->err, ST_NO_MEMORY, "out of memory"));
+        return fail(ctx, err_no_memory(&ctx->err));
     }
     const struct setup_creation job = creation_of(ctx, permit, REASON " --erase-replaced");
     enum setup_exit code = setup_erase_replaced(&job, &ctx->config->copies.archives, &ctx->out);
@@ -654,7 +653,7 @@ static enum fs_status find_upgrades(struct setup_ctx *ctx)
     struct setup_state *state = &ctx->state;
     if (!setup_upgrades_find(&state->facts, &ctx->config->copies.archives, &state->patterns,
                              &state->adopted, &state->upgrades)) {
-        return err_set(&ctx->err, ST_NO_MEMORY, "out of memory");
+        return err_no_memory(&ctx->err);
     }
     setup_upgrades_query(ctx->api, &state->facts, &state->upgrades);
     setup_skip_alarmed(ctx->config, &state->upgrades);
@@ -665,7 +664,9 @@ static int set_up(struct setup_ctx *ctx)
 {
     struct setup_state *state = &ctx->state;
     enum fs_status status = find_all(ctx);
-    status = status == ST_OK && state->wants_mirrors ? find_upgrades(ctx) : status;
+    if (status == ST_OK && state->wants_mirrors) {
+        status = find_upgrades(ctx);
+    }
     if (status != ST_OK) {
         return fail(ctx, status);
     }
@@ -835,12 +836,10 @@ static enum fs_status open_link(struct setup_ctx *ctx, struct operator_link **li
                                              .run = ctx->run,
                                              .has_system = true,
                                              .cancel_fd = -1};
-    enum fs_status status = operator_open(link, &options, &ctx->err);
-    if (status == ST_OK) {
-        err_reset(&ctx->err); /* a login that failed is reported with its account */
-        ctx->api = operator_api(*link);
-    }
-    return status;
+    TRY(operator_open(link, &options, &ctx->err));
+    err_reset(&ctx->err); /* a login that failed is reported with its account */
+    ctx->api = operator_api(*link);
+    return ST_OK;
 }
 
 /* It lists no streams, so that it also works during an outage, without a meta leader. */
@@ -860,7 +859,9 @@ static int print_extra_server(struct setup_ctx *ctx)
                            facts->primary);
     }
     enum fs_status status = open_link(ctx, &link);
-    status = status == ST_OK ? setup_extra_query(ctx->api, region, &ctx->out, &ctx->err) : status;
+    if (status == ST_OK) {
+        status = setup_extra_query(ctx->api, region, &ctx->out, &ctx->err);
+    }
     operator_close(link);
     return status != ST_OK         ? fail(ctx, ST_TIMEOUT)
            : flush_text(&ctx->out) ? SETUP_EXIT_DONE
@@ -869,7 +870,7 @@ static int print_extra_server(struct setup_ctx *ctx)
 
 static int connect_and_run(struct setup_ctx *ctx, int (*work)(struct setup_ctx *ctx))
 {
-    struct operator_link *link = NULL;
+    AUTO(operator_close_at) struct operator_link *link = NULL;
     enum fs_status status = open_link(ctx, &link);
     if (status == ST_OK && work == set_up && ctx->args->mirrors && ctx->args->yes) {
         upkeep_retire_orphans(ctx->config, ctx->api, ctx->user, ctx->host, &ctx->out);
@@ -879,11 +880,8 @@ static int connect_and_run(struct setup_ctx *ctx, int (*work)(struct setup_ctx *
         status = ctx->state.far != NULL ? query_domains(ctx)
                                         : setup_query(ctx->api, &ctx->state.facts, &ctx->err);
     }
-    int code = status != ST_OK
-                   ? fail(ctx, link != NULL && status == ST_REFUSED ? status : ST_TIMEOUT)
-                   : work(ctx);
-    operator_close(link);
-    return code;
+    return status != ST_OK ? fail(ctx, link != NULL && status == ST_REFUSED ? status : ST_TIMEOUT)
+                           : work(ctx);
 }
 
 /* Returns the exit code. */
@@ -1099,7 +1097,7 @@ static int run_setup(const struct options *options)
     if (text_equal(word, "unit")) {
         return print_unit(options->operand_count > 1 ? options->operands[1] : NULL);
     }
-    struct config config = {0};
+    AUTO(config_destroy) struct config config = {0};
     char *stream_rows[OPTIONS_LIST], *adopted_rows[OPTIONS_LIST];
     struct config_list streams = {.rows = (void *)stream_rows};
     struct config_list adopted = {.rows = (void *)adopted_rows};
@@ -1124,7 +1122,6 @@ static int run_setup(const struct options *options)
     free_patterns(&streams);
     free_patterns(&adopted);
     strbuf_destroy(&ctx.out);
-    config_destroy(&config);
     return code;
 }
 

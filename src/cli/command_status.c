@@ -52,7 +52,7 @@ struct status_ctx {
 /* Watchdogs are this machine's processes, so they are no part of the deployment's model. */
 static void put_watchdogs_json(struct json_out *out)
 {
-    struct watchdogs found;
+    AUTO(watchdogs_free) struct watchdogs found = {0};
     if (watchdogs_find(NULL, &found, NULL) != ST_OK) {
         json_raw(out, "watchdogs", "null");
     } else {
@@ -65,12 +65,11 @@ static void put_watchdogs_json(struct json_out *out)
         }
         json_close(out, ']');
     }
-    watchdogs_free(&found);
 }
 
 static void put_watchdogs_text(struct strbuf *out)
 {
-    struct watchdogs found;
+    AUTO(watchdogs_free) struct watchdogs found = {0};
     struct err err = {0};
     if (watchdogs_find(NULL, &found, &err) != ST_OK) {
         strbuf_printf(out, "\nwatchdogs on this machine: unknown: %s\n", err.text);
@@ -80,14 +79,12 @@ static void put_watchdogs_text(struct strbuf *out)
             strbuf_printf(out, "  run %s: process %d\n", found.rows[i].run, (int)found.rows[i].pid);
         }
     }
-    watchdogs_free(&found);
 }
 
 static void print_now(struct status_ctx *status_ctx)
 {
-    struct strbuf out;
     const struct model *model = session_model(status_ctx->live.session);
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     if (status_ctx->options->json) {
         struct json_out json = json_out_object(&out);
         status_json(model, status_ctx->lag_warn_ns, status_ctx->options->config, &json);
@@ -105,7 +102,6 @@ static void print_now(struct status_ctx *status_ctx)
     }
     bool is_written = !out.has_failed && fwrite(out.text, 1, out.length, stdout) == out.length &&
                       fflush(stdout) == 0;
-    strbuf_destroy(&out);
     status_ctx->has_printed = true;
     status_ctx->is_due = false;
     status_ctx->printed_changes = model_changes(model);
@@ -114,11 +110,9 @@ static void print_now(struct status_ctx *status_ctx)
     }
 }
 
-static void on_poll(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_poll(struct ev_loop *, ev_timer *timer, int)
 {
     struct status_ctx *status_ctx = timer->data;
-    (void)loop;
-    (void)events;
     status_ctx->is_due = true;
 }
 
@@ -134,11 +128,9 @@ static bool is_ready_to_print(struct status_ctx *status_ctx)
            (coverage.is_known && session_is_ready(status_ctx->live.session));
 }
 
-static void on_before_sleep(struct ev_loop *loop, ev_prepare *prepare, int events)
+static void on_before_sleep(struct ev_loop *, ev_prepare *prepare, int)
 {
     struct status_ctx *status_ctx = prepare->data;
-    (void)loop;
-    (void)events;
     if (!is_ready_to_print(status_ctx)) {
         return;
     }

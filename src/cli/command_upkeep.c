@@ -71,10 +71,9 @@ static int connect_and_work(const struct upkeep_command *command, const struct c
         .sentence = CONFIRMATION, .typed = CONFIRMATION, .reason = command->reason};
     struct operator_link *link = NULL;
     struct permit *permit = NULL;
-    struct strbuf out;
     struct err err = {0};
     enum upkeep_result result = UPKEEP_UNKNOWN;
-    strbuf_init(&out, alloc_heap());
+    TEXT_BUF(out);
     if ((!args->yes || permit_make(&permit, &grounds, &err) == ST_OK) &&
         operator_open(&link, &options, &err) == ST_OK) {
         err_reset(&err);
@@ -87,7 +86,6 @@ static int connect_and_work(const struct upkeep_command *command, const struct c
     permit_free(permit);
     (void)fwrite(out.text, 1, out.length, stdout);
     (void)fflush(stdout);
-    strbuf_destroy(&out);
     upkeep->out = NULL;
     return result >= UPKEEP_FAILED && err.status != ST_OK
                ? command_fail((int)result, "%s: %s", command->name, err.text)
@@ -117,7 +115,7 @@ static int run_command(const struct upkeep_command *command, const struct option
     char user[LOCK_WORD_BYTES] = "", host[LOCK_WORD_BYTES] = "", raw[LOCK_WORD_BYTES] = "";
     char run[JOURNAL_RUN_BYTES] = "", runs[FILE_PATH_BYTES];
     struct upkeep upkeep = {.runs_folder = runs, .head = head_of(run, command->reason, user, host)};
-    struct config config = {0};
+    AUTO(config_destroy) struct config config = {0};
     (void)gethostname(raw, sizeof(raw) - 1);
     (void)text_clean(host, sizeof(host), raw, strlen(raw));
     user_name_read(user, sizeof(user));
@@ -133,14 +131,13 @@ static int run_command(const struct upkeep_command *command, const struct option
     } else if (code == 0) {
         code = connect_and_work(command, &config, options->own, &upkeep);
     }
-    config_destroy(&config);
     return code;
 }
 
 /* ---- orphans ---- */
 
 static enum upkeep_result work_on_orphans(const struct upkeep *upkeep, const struct config *config,
-                                          const struct upkeep_args *args, struct err *err)
+                                          const struct upkeep_args *, struct err *)
 {
     char folder[FILE_PATH_BYTES];
     bool has_disk = !text_equal(getenv(TEMPORARY_VARIABLE), "1") &&
@@ -149,8 +146,6 @@ static enum upkeep_result work_on_orphans(const struct upkeep *upkeep, const str
                                             .snapshots_folder = has_disk ? folder : NULL,
                                             .archives = config->copies.archives.rows,
                                             .archive_count = config->copies.archives.count};
-    (void)args;
-    (void)err;
     return upkeep_orphans(upkeep, &options);
 }
 
@@ -158,7 +153,7 @@ void upkeep_retire_orphans(const struct config *config, struct api *api, const c
                            const char *host, struct strbuf *out)
 {
     char run[JOURNAL_RUN_BYTES] = "", runs[FILE_PATH_BYTES];
-    struct permit *permit = NULL;
+    AUTO(permit_free_at) struct permit *permit = NULL;
     struct upkeep upkeep = {.api = api,
                             .runs_folder = runs,
                             .head = head_of(run, SETUP_REASON, user, host),
@@ -172,7 +167,6 @@ void upkeep_retire_orphans(const struct config *config, struct api *api, const c
         name_run(run, LOCK_BRIEF_VERB);
         has_more = work_on_orphans(&upkeep, config, NULL, NULL) == UPKEEP_PENDING;
     }
-    permit_free(permit);
 }
 
 static int run_orphans(const struct options *options)
@@ -221,7 +215,7 @@ static bool read_floors(const struct config *config, const struct requeue_option
     /* As in a drill, nats.c must stay open for the operator's connections. */
     const struct session_options session = {
         .config = config, .mode = "status", .is_brief = true, .is_canary = true};
-    struct live_session live = {0};
+    AUTO(live_session_close) struct live_session live = {0};
     struct alarm_view alarm;
     struct err err = {0};
     enum fs_status status = live_session_open(&live, session, &err);
@@ -239,7 +233,6 @@ static bool read_floors(const struct config *config, const struct requeue_option
         }
     }
     bool is_interrupted = live.is_interrupted;
-    live_session_close(&live);
     return !is_interrupted;
 }
 
@@ -248,8 +241,7 @@ static enum upkeep_result work_on_queue(const struct upkeep *upkeep, const struc
 {
     struct requeue_options options = args->requeue;
     enum upkeep_result result = UPKEEP_FAILED;
-    struct strbuf floors;
-    strbuf_init(&floors, alloc_heap());
+    TEXT_BUF(floors);
     /* --subject is for a consumer whose filter was widened, and whose floor has passed the taken jobs. */
     if (args->ignores_floors || args->subject != NULL || read_floors(config, &options, &floors)) {
         options.floors = floors.text;
@@ -257,7 +249,6 @@ static enum upkeep_result work_on_queue(const struct upkeep *upkeep, const struc
     } else {
         (void)err_set(err, ST_REFUSED, "interrupted; nothing was published");
     }
-    strbuf_destroy(&floors);
     return result;
 }
 

@@ -129,7 +129,7 @@ static int run_verify(const struct options *options)
     if (options->operand_count == 0) {
         return usage_error("verify needs a FILE");
     }
-    struct recording_report *report = calloc(1, sizeof(*report));
+    AUTO_FREE struct recording_report *report = calloc(1, sizeof(*report));
     if (report == NULL) {
         return command_fail(3, "out of memory");
     }
@@ -141,7 +141,6 @@ static int run_verify(const struct options *options)
         }
         worst = code > worst ? code : worst;
     }
-    free(report);
     return worst;
 }
 

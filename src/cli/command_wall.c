@@ -17,7 +17,7 @@ static int open_wall(const struct options *options, struct config *config)
 {
     struct console_options console = {
         .config = config, .options = options, .mode = "wall", .is_wall = true};
-    struct config_problems *problems = calloc(1, sizeof(*problems));
+    AUTO_FREE struct config_problems *problems = calloc(1, sizeof(*problems));
     if (problems == NULL) {
         return command_fail(1, "out of memory");
     }
@@ -25,7 +25,6 @@ static int open_wall(const struct options *options, struct config *config)
     if (!is_read_only) {
         config_print_problems(problems, false, stderr);
     }
-    free(problems);
     wall_config_strip(config);
     return is_read_only ? console_or_plain(&console) : EXIT_CONFIG;
 }

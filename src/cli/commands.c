@@ -129,25 +129,21 @@ int usage_error(const char *format, ...)
 
 static void print_computed(void (*put)(struct strbuf *out))
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     if (put != NULL) {
         put(&text);
     }
     fputs(text.text, stdout);
-    strbuf_destroy(&text);
 }
 
 static void print_table(const struct option_spec *table, bool has_verbs)
 {
     for (const struct option_spec *option = table; option->name != NULL; option++) {
-        struct strbuf prefix;
-        strbuf_init(&prefix, alloc_heap());
+        TEXT_BUF(prefix);
         if (has_verbs) {
             verb_put_option_prefix(option->name, &prefix);
         }
         help_print_option(option, prefix.text);
-        strbuf_destroy(&prefix);
     }
 }
 

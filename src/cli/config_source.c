@@ -44,13 +44,12 @@ int load_config(const struct options *options, struct config *config)
     if (!config_find(options->config, path, sizeof(path))) {
         return command_fail(EXIT_CONFIG, "no configuration: pass --config FILE, or set $HOME");
     }
-    struct config_problems *problems = calloc(1, sizeof(*problems));
+    AUTO_FREE struct config_problems *problems = calloc(1, sizeof(*problems));
     if (problems == NULL) {
         return command_fail(EXIT_CONFIG, "out of memory");
     }
     enum fs_status status = config_load(path, config, problems);
     config_print_problems(problems, false, stderr);
-    free(problems);
     if (status == ST_NOT_FOUND && options->config == NULL && !is_set("FARSHORE_CONFIG") &&
         has_nats_variables()) {
         fputs("farshore: this command needs a configuration file; $NATS_CONTEXT and $NATS_URL are "
@@ -78,8 +77,7 @@ static void keep_view_only(struct config_nats *nats)
 static int use_discovered(const struct discovery *found, enum config_source source,
                           struct config *config)
 {
-    struct strbuf text;
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     discovery_put_region_warnings(found, &text);
     if (source == CONFIG_OR_DISCOVERED_ALL) {
         discovery_put_account_warnings(found, &text);
@@ -92,7 +90,6 @@ static int use_discovered(const struct discovery *found, enum config_source sour
         strbuf_printf(&text, "name: \"%s\"\n", context);
     }
     enum fs_status status = discovery_parse(&text, config);
-    strbuf_destroy(&text);
     config->failover.keeps_names = false; /* only a file can choose it */
     if (status == ST_OK && source == CONFIG_OR_DISCOVERED_VIEW) {
         struct config_region *regions = config->regions.rows;
@@ -154,11 +151,10 @@ static int load_or_discover_config(const struct options *options, enum config_so
 int with_config(const struct options *options, enum config_source source,
                 int (*run)(const struct options *options, struct config *config))
 {
-    struct config config = {0};
+    AUTO(config_destroy) struct config config = {0};
     int code = source == CONFIG_FROM_FILE ? load_config(options, &config)
                                           : load_or_discover_config(options, source, &config);
     code = code == 0 ? run(options, &config) : code;
-    config_destroy(&config);
     return code;
 }
 

@@ -8,7 +8,6 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "farshore/base/alloc.h"
 #include "farshore/base/strbuf.h"
 
 #define OPTION_COLUMN 21
@@ -40,11 +39,9 @@ void help_print_entry(const char *name, int width, const char *text)
 void help_print_option(const struct option_spec *option, const char *prefix)
 {
     char name[64];
-    struct strbuf text;
     (void)snprintf(name, sizeof(name), "%s%s%s", option->name, option->value != NULL ? " " : "",
                    option->value != NULL ? option->value : "");
-    strbuf_init(&text, alloc_heap());
+    TEXT_BUF(text);
     strbuf_printf(&text, "%s%s", prefix, option->help);
     help_print_entry(name, OPTION_COLUMN, text.text);
-    strbuf_destroy(&text);
 }

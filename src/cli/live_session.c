@@ -5,18 +5,15 @@
 
 #include <signal.h>
 
-static void on_signal(struct ev_loop *loop, ev_signal *signal, int events)
+static void on_signal(struct ev_loop *loop, ev_signal *signal, int)
 {
     struct live_session *live = signal->data;
-    (void)events;
     live->is_interrupted = true;
     ev_break(loop, EVBREAK_ALL);
 }
 
-static void on_end(struct ev_loop *loop, ev_timer *timer, int events)
+static void on_end(struct ev_loop *loop, ev_timer *, int)
 {
-    (void)timer;
-    (void)events;
     ev_break(loop, EVBREAK_ALL);
 }
 
@@ -60,8 +57,8 @@ enum fs_status live_session_look(struct live_session *live, int64_t most_ns, boo
                                             .use = use,
                                             .done = on_looked,
                                             .context = live};
-    enum fs_status status = first_look_start(&live->look, &look, err);
-    return status == ST_OK ? live_session_start(live, 0, err) : status;
+    TRY(first_look_start(&live->look, &look, err));
+    return live_session_start(live, 0, err);
 }
 
 void live_session_close(struct live_session *live)

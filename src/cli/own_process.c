@@ -122,11 +122,10 @@ static void write_pid_file(const char *path)
 {
     char pid[NUMBER_TEXT_BYTES];
     (void)snprintf(pid, sizeof(pid), "%ld", (long)getpid());
-    int fd = file_create(path, O_WRONLY | O_TRUNC);
+    AUTO(file_close_at) int fd = file_create(path, O_WRONLY | O_TRUNC);
     if (fd < 0 || !file_write_all(fd, pid, strlen(pid))) {
         gate_print(stdout, "WARNING: cannot write %s: %s", path, strerror(errno));
     }
-    file_close(fd);
 }
 
 /* PID 1 would lose such a signal when it is unblocked. */
@@ -209,17 +208,15 @@ enum fs_status own_process_copy_program(const char *dir, struct err *err)
                        "this farshore needs shared libraries, so a copy would not run in another "
                        "image. Use the static program, or the image of packaging/Containerfile");
     }
-    enum fs_status status = path_join(path, sizeof(path), dir, "farshore", err);
-    int from = status == ST_OK ? open(system_program_to_run(own), O_RDONLY | O_CLOEXEC) : -1;
+    TRY(path_join(path, sizeof(path), dir, "farshore", err));
+    AUTO(file_close_at) int from = open(system_program_to_run(own), O_RDONLY | O_CLOEXEC);
     if (from < 0) {
-        return status != ST_OK ? status
-                               : err_set_errno(err, ST_IO, errno, "cannot read its own program");
+        return err_set_errno(err, ST_IO, errno, "cannot read its own program");
     }
     if (!file_draft_open(&draft, path, ".part") || !copy_bytes(from, draft.fd) ||
         fchmod(draft.fd, 0755) != 0 || !file_draft_commit(&draft, FILE_SYNC_CONTENT)) {
         file_draft_discard(&draft);
-        status = err_set_errno(err, ST_IO, errno, "cannot write %.400s", path);
+        return err_set_errno(err, ST_IO, errno, "cannot write %.400s", path);
     }
-    file_close(from);
-    return status;
+    return ST_OK;
 }

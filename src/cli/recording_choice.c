@@ -25,8 +25,8 @@
 static bool find_folder(const struct options *options, char *folder, size_t bytes, int *code)
 {
     char path[4096];
-    struct config config = {0};
-    struct config_problems *problems = calloc(1, sizeof(*problems));
+    AUTO(config_destroy) struct config config = {0};
+    AUTO_FREE struct config_problems *problems = calloc(1, sizeof(*problems));
     bool has_config = false;
     if (options->config != NULL) {
         *code = load_config(options, &config);
@@ -34,11 +34,8 @@ static bool find_folder(const struct options *options, char *folder, size_t byte
     } else if (problems != NULL && config_find(NULL, path, sizeof(path))) {
         has_config = config_load(path, &config, problems) == ST_OK;
     }
-    bool is_found = has_config ? recording_folder(&config, folder, bytes)
-                               : state_folder("recordings", folder, bytes);
-    config_destroy(&config);
-    free(problems);
-    return is_found;
+    return has_config ? recording_folder(&config, folder, bytes)
+                      : state_folder("recordings", folder, bytes);
 }
 
 /* The mode is taken from the name, 20261124T001910Z-live-3fa2.frec, so that no file is read for it. */

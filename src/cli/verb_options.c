@@ -116,13 +116,11 @@ int verb_check_options(const struct options *options)
     for (const struct verb_option *row = table; row < table + ARRAY_COUNT(table); row++) {
         if (!verb_uses_option(verb, row->name) &&
             option_first_given(plan_options.table, options, TEXT_PARTS(row->name)) != NULL) {
-            struct strbuf verbs;
-            strbuf_init(&verbs, alloc_heap());
+            TEXT_BUF(verbs);
             (void)put_verbs(row->name, VERBS, &verbs);
             int code = usage_error("%s is only for %s; `farshore %s %s --help` lists the options "
                                    "of %s",
                                    row->name, verbs.text, options->command, verb, verb);
-            strbuf_destroy(&verbs);
             return code;
         }
     }

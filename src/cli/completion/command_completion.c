@@ -125,12 +125,10 @@ static int print_script(const char *const *operands, size_t count)
 static int print_candidates(const char *const *words, size_t count)
 {
     struct completion_line line;
-    struct strbuf response;
-    strbuf_init(&response, alloc_heap());
+    TEXT_BUF(response);
     completion_parse(words, count, &line);
     completion_respond(&line, &response);
     fputs(response.text, stdout);
-    strbuf_destroy(&response);
     return 0;
 }
 

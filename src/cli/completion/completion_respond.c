@@ -123,7 +123,7 @@ static void offer_keymaps(struct candidates *found)
 /* The names of a folder's files that have this suffix, without it. */
 static void offer_stems(struct candidates *found, const char *folder, const char *suffix)
 {
-    DIR *dir = opendir(folder);
+    AUTO(closedir_at) DIR *dir = opendir(folder);
     if (dir == NULL) {
         return;
     }
@@ -135,7 +135,6 @@ static void offer_stems(struct candidates *found, const char *folder, const char
             offer(found, stem, NULL);
         }
     }
-    (void)closedir(dir);
 }
 
 static void offer_runs(struct candidates *found)
@@ -179,17 +178,15 @@ static void offer_regions(struct candidates *found)
         path_join(expanded, sizeof(expanded), home, named + 2, NULL) == ST_OK) {
         named = expanded;
     }
-    struct config_problems *problems = calloc(1, sizeof(*problems));
+    AUTO_FREE struct config_problems *problems = calloc(1, sizeof(*problems));
     if (problems != NULL && config_find(named, path, sizeof(path))) {
-        struct config config;
+        AUTO(config_destroy) struct config config = {0};
         size_t count = config_load(path, &config, problems) == ST_OK ? config.regions.count : 0;
         const struct config_region *regions = config.regions.rows;
         for (size_t i = 0; i < count; i++) {
             offer(found, regions[i].name, NULL);
         }
-        config_destroy(&config);
     }
-    free(problems);
 }
 
 /* ---- from an option or an operand to its values ---- */
