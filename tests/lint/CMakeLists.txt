@@ -11,6 +11,7 @@ fs_lint(lab_symbols ${CMAKE_CURRENT_SOURCE_DIR}/lab_symbols.py $<TARGET_FILE:fs_
 fs_lint(system_calls ${CMAKE_CURRENT_SOURCE_DIR}/system_calls.py ${CMAKE_SOURCE_DIR})
 fs_lint(json_keys ${CMAKE_CURRENT_SOURCE_DIR}/json_keys.py ${CMAKE_SOURCE_DIR})
 fs_lint(one_way ${CMAKE_CURRENT_SOURCE_DIR}/one_way.py ${CMAKE_SOURCE_DIR})
+fs_lint(early_return ${CMAKE_CURRENT_SOURCE_DIR}/early_return.py ${CMAKE_SOURCE_DIR})
 fs_lint(form ${CMAKE_CURRENT_SOURCE_DIR}/form.py ${CMAKE_SOURCE_DIR})
 fs_lint(references ${CMAKE_CURRENT_SOURCE_DIR}/references.py ${CMAKE_SOURCE_DIR})
 fs_lint(comment_paths ${CMAKE_CURRENT_SOURCE_DIR}/comment_paths.py ${CMAKE_SOURCE_DIR})

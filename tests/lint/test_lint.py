@@ -1,4 +1,4 @@
-#!/usr/bin/env python3
+#!/ usr / bin / env python3
 """test_lint.py - the lint tests fail on what they are there to catch.
 
 Usage: CC=cc NM=nm test_lint.py      (unittest's exit code)
@@ -13,6 +13,7 @@ import unittest
 
 import calls
 import core_symbols
+import early_return
 import form
 import headers
 import layers
@@ -61,6 +62,17 @@ class OneWayTest(Tree):
         self.assertEqual([finding.split(": ")[0].removeprefix("src/") for finding in one_way.check(self.root)],
                          [*(f"actions/a.c:{line}" for line in (2, 3, 6, 7)), *(f"core/plan/a.c:{line}" for line in (3, 4, 6, 7)),
                           *(f"core/plan/step_builder.c:{line}" for line in (3, 6, 7))])
+
+
+class EarlyReturnTest(Tree):
+    def test_each_form_of_a_chain_is_found(self):
+        chains = ["status = status == ST_OK ? next(a ? 1 : 2, b) : status;", "return own != ST_OK ? own : next();",
+                  "self->status = self->status == ST_OK && more\n ? next() : self->status;",
+                  "checked = checked == STEP_CHECK_YES ? next() : checked;"]
+        others = ["return status == ST_END ? ST_OK : status;", "next(status == ST_OK ? err : NULL, status);",
+                  "/* status == ST_OK ? next() : status */", "if (status == ST_OK) { return more ? ST_END : status; }"]
+        self.put("src/base/a.c", "\n".join(chains + others))
+        self.assertEqual([finding.split(":")[1] for finding in early_return.check(self.root)], ["1", "2", "3", "5"])
 
 
 class LayersTest(Tree):
