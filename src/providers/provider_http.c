@@ -62,9 +62,9 @@ enum fs_status provider_call(const struct provider *provider, struct http_call_r
         request.timeout_ns = provider_left_ns(provider, timeout_ns);
         TRY(http_call(&request, answer, err));
         timeouts += clock_mono_ns() - begin_ns > timeout_ns / 2 ? 1 : 0;
-        if (!retry->is_allowed || !provider_is_transient(answer, retry) ||
-            timeouts == TIMEOUTS_MOST ||
-            !provider_await_retry(provider, *attempts, requested_wait_ns(answer))) {
+        bool may_retry =
+            retry->is_allowed && provider_is_transient(answer, retry) && timeouts != TIMEOUTS_MOST;
+        if (!may_retry || !provider_await_retry(provider, *attempts, requested_wait_ns(answer))) {
             return ST_OK;
         }
     }

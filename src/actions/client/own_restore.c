@@ -81,7 +81,8 @@ static enum fs_status delete_stream(const struct restore *restore, const char *s
     TRY(lock_check(restore->lock, err));
     TRY(api_send(api, &request, &reply, err));
     struct wait wait = wait_begin(WAIT_OWN_DELETED);
-    while (reply.outcome != OUTCOME_OK && reply.code != JS_ERR_NO_STREAM &&
+    bool is_confirmed = reply.outcome == OUTCOME_OK || reply.code == JS_ERR_NO_STREAM;
+    while (!is_confirmed &&
            (own_read(restore->region, stream, &report, NULL) || report.state != OWN_MISSING)) {
         if (reply.is_unsent || !wait_retry(&wait)) {
             return err_set(err, ST_TIMEOUT, "cannot confirm that %.100s is deleted: %.300s", stream,

@@ -131,9 +131,10 @@ static enum fs_status publish(struct saver *saver, const char *kind, const char 
     const struct nats_outgoing message = {.subject = subject, .body = bytes, .body_bytes = length};
     TRY(bulk_publish(saver->writer, &message, saver->number++, err));
     TRY(bulk_take(saver->writer, ANSWER_NS, &ack, err));
-    if (ack->status != 0 || ack->number + 1 != saver->number ||
-        json_u64(json_span(ack->bytes, ack->length), "seq") == 0 ||
-        !json_is_text(json_span(ack->bytes, ack->length), "stream", saver->name)) {
+    struct json_span body = json_span(ack->bytes, ack->length);
+    bool is_our_reply = ack->status == 0 && ack->number + 1 == saver->number;
+    bool is_stored = json_u64(body, "seq") > 0 && json_is_text(body, "stream", saver->name);
+    if (!is_our_reply || !is_stored) {
         api_parse_reply(&reply, ack->bytes, ack->length);
         return err_set(err, ST_REFUSED, "a message was not stored: %.300s",
                        ack->status == NATS_STATUS_NO_RESPONDERS ? "no responders" : reply.text);

@@ -55,6 +55,8 @@ static enum fs_status send_open(struct step_ctx *ctx, const char *stream, struct
 {
     TEXT_BUF(fresh);
     TEXT_BUF(body);
+    /* The placeholder has no client. A run that dies after its delete leaves the config closed, so
+     * the resume sends both requests again. */
     TRY(step_change(ctx, JS_SUBJECT(JS_CONSUMER_DELETE, stream, CLOSED_PLACEHOLDER), NULL, reply,
                     err));
     TRY(plan_read_config(config.text, config.length, &fresh, err));

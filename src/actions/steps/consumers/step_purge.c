@@ -70,5 +70,7 @@ static enum step_check check_purged(struct step_ctx *ctx)
                        kept - 1, first >= kept ? "are purged" : "are still there");
 }
 
+/* The purge ends at jobs that the origin's consumer had finished, so it removes no open one. A run
+ * that dies before it leaves them in the stream, and the resume purges them. */
 const struct step_ops step_ops_purge = {
     .check = check_purged, .timeout_ns = 20 * NS_PER_S, .drops = DROP_NAMED};

@@ -132,6 +132,8 @@ static enum fs_status purge_filter(const struct moving *moving, struct json_span
     JSON_PUT(&body, JSON_IF(filter.length > 0, JSON_SPAN("filter", filter)),
              JSON_UINT("seq", floor + 1));
     TRY(strbuf_check(&body, moving->err));
+    /* The old consumer is paused, and had finished every job up to the floor. A run that dies here
+     * leaves it paused, and the resume purges up to the same floor or a later one. */
     TRY(step_change(ctx, JS_SUBJECT(JS_STREAM_PURGE, ctx->step->stream), body.text, moving->reply,
                     moving->err));
     if (moving->reply->outcome != OUTCOME_OK) {

@@ -287,6 +287,9 @@ static enum fs_status execute_configure(struct step_ctx *ctx, struct api_reply *
 {
     const struct stream_config wanted = stream_config_of_text(ctx->body);
     state_of(ctx)->has_sent = true;
+    /* Acknowledged messages go before the lower limits apply, or those would drop open ones. A run
+     * that dies in between leaves the config marked as provisional, and the resume sets the limits.
+     */
     if (wanted.retention == RETENTION_INTEREST &&
         is_any_exceeded(&wanted, json_span_buf(&state_of(ctx)->info.body))) {
         TRY(remove_acknowledged(ctx, &wanted, reply, err));

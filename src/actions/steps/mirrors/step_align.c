@@ -41,6 +41,8 @@ static bool await_sequence(struct step_ctx *ctx, uint64_t seq)
     return copy.last_seq >= seq;
 }
 
+/* Only this step publishes to the parking subject, so the purge removes no application's message. A
+ * run that dies before it leaves the marker in the stream. */
 static enum fs_status purge(struct step_ctx *ctx, const char *region, const char *stream,
                             const char *parking, struct api_reply *reply, struct err *err)
 {

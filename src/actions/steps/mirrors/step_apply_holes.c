@@ -126,6 +126,8 @@ static enum fs_status execute_apply_holes(struct step_ctx *ctx, struct api_reply
                              holes_are_of(&sample, info.created_ns))) {
         status = err_set(err, ST_REFUSED, "the sample is of another stream of that name");
     }
+    /* The sample names only sequences that the origin had removed. A run that dies here leaves some
+     * of them in the mirror, and the resume erases all of them again. */
     if (status == ST_OK) {
         status = erase_holes(&self, &sample);
     }

@@ -217,6 +217,7 @@ static bool delete_mirror(struct step_ctx *ctx, struct err *err)
     API_REPLY(reply);
     bool is_proven =
         has_mirror(ctx) && step_prove(ctx, &reply, err) == ST_OK && reply.outcome == OUTCOME_OK;
+    /* A run that dies after the delete leaves the origin without a mirror until the resume. */
     return is_proven && step_change(ctx, subject, NULL, &reply, err) == ST_OK &&
            reply.outcome == OUTCOME_OK;
 }

@@ -49,5 +49,7 @@ static enum fs_status execute_create(struct step_ctx *ctx, struct api_reply *rep
 const struct step_ops step_ops_create_empty = {
     .check = check_created, .execute = execute_create, .timeout_ns = 20 * NS_PER_S};
 
+/* One update gives the stream its subjects, which the servers refuse while the origin has them. A
+ * crash leaves the empty stream with all of them or with none, and the resume reads which. */
 const struct step_ops step_ops_open_empty = {.check = step_check_promoted,
                                              .timeout_ns = 20 * NS_PER_S};

@@ -236,6 +236,8 @@ static enum fs_status delete_leftover(struct step_ctx *ctx, const struct snapsho
     TRY(snapshot_verify(note, err));
     TRY(keep_leftover_config(ctx, err));
     TRY(step_prove(ctx, reply, err));
+    /* A run that dies after the delete leaves the name free, and the resume restores the snapshot.
+     */
     return reply->outcome == OUTCOME_OK
                ? step_change(ctx, JS_SUBJECT(JS_STREAM_DELETE, ctx->step->stream), NULL, reply, err)
                : ST_OK;

@@ -192,6 +192,8 @@ static bool purge_stale(void *context, size_t index)
     TEXT_BUF(body);
     JSON_PUT(&body, JSON_TEXT("filter", schedule->subject),
              JSON_UINT("seq", schedule_stale_before(schedule)));
+    /* Only schedules that have ended or were replaced go, so no firing is lost. After a crash the
+     * resume reads the table again, and purges the rest. */
     enum fs_status status = body.has_failed
                                 ? err_no_memory(&err)
                                 : step_change(ctx, JS_SUBJECT(JS_STREAM_PURGE, ctx->step->stream),

@@ -108,6 +108,8 @@ static enum fs_status change(struct fill *fill, const char *prefix, const char *
                : err_set(fill->err, marker_failure_of(fill->reply), "%s", fill->reply->text);
 }
 
+/* Markers have a subject of their own, so the purge removes no application's message. A run that
+ * dies before it leaves the stream closed to writes, and the resume purges them. */
 static enum fs_status purge_markers(struct fill *fill)
 {
     return change(fill, JS_STREAM_PURGE, JSON_BODY(JSON_TEXT("filter", stored_marker(fill))));

@@ -379,6 +379,8 @@ static enum fs_status move_newest(struct moving *moving)
         status = find_or_store(moving);
     }
     bool has_consumers = moving->info.consumer_count > 0;
+    /* The original goes only once its copy is stored. A crash in between leaves both, and the
+     * resume finds the copy by the original that it names. */
     if (status == ST_OK && moving->new_seq > 0 && moving->info.config.max_msgs_per_subject != 1) {
         status = delete_message(moving, moving->old_seq);
     }
