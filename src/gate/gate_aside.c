@@ -4,11 +4,12 @@
  * How:   the Raft groups go first, then the meta state, and the streams last. place_all() says why.
  * Rules: the meta group's peer list and term stay. Without them, servers that return together would
  *        take themselves for a new, smaller meta group, and could elect a leader with no streams.
- *        Of a fenced origin only meta.inf goes. The server then opens its messages when the meta
- *        leader assigns it, with the fenced config. An origin that may have been deleted is linked
- *        and stays whole. Without the meta state it serves nothing, and the server erases it if the
- *        meta leader has no such stream. A folder without meta.inf would stay, and a later move
- *        would find the old messages in it.
+ *        Every fenced origin is linked, because a run may delete it before the server has started.
+ *        If a run has recorded that it will, the links are offered at once, and the origin stays
+ *        whole. Without the meta state it serves nothing, and the server erases it.
+ *        Any other is closed: its meta.inf goes, so the server never lists the old subjects, and
+ *        opens the messages when the meta leader assigns the fenced config. Its links wait in
+ *        GATE_FENCED_ORIGINS until the server's new meta state shows its fate (gate_removed.c).
  * See:   gate_aside.h; tests/unit/gate/test_gate.c
  */
 #include "gate_aside.h"
@@ -20,6 +21,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/file.h>
 #include <unistd.h>
 
 #include "farshore/base/clock.h"
@@ -28,6 +30,7 @@
 #include "farshore/core/util/json_out.h"
 #include "farshore/gate/gate_links.h"
 #include "farshore/gate/gate_print.h"
+#include "farshore/gate/gate_removed.h"
 #include "farshore/store/store.h"
 
 #define PATH(out, ...) make_path((out), TEXT_PARTS(__VA_ARGS__))
@@ -35,13 +38,34 @@
 struct mover {
     const struct gate_store *store;
     bool (*place)(const char *from, const char *to);
-    bool wants_replaced, wants_unsure; /* unsure: fenced streams that may be deleted */
-    bool is_unidentified;              /* they go into GATE_UNIDENTIFIED */
-    int64_t at_ns;                     /* names the folder of a stream without a known successor */
-    char **folders;                    /* of each wanted stream: where it goes; else NULL */
+    bool (*is_wanted)(const struct gate_stream *stream);
+    const char *parent; /* of the wanted streams' folders, in the set-aside folder */
+    bool closes_fenced;
+    int64_t at_ns;  /* names the folder of a stream without a known successor */
+    char **folders; /* of each wanted stream: where it goes; else NULL */
     enum fs_status status;
     struct err *err;
 };
+
+static bool is_replaced(const struct gate_stream *stream)
+{
+    return stream->fate == GATE_REPLACED;
+}
+
+static bool is_being_replaced(const struct gate_stream *stream)
+{
+    return stream->may_be_deleted;
+}
+
+static bool is_only_fenced(const struct gate_stream *stream)
+{
+    return stream->fate == GATE_FENCED && !stream->may_be_deleted;
+}
+
+static const char *choose_parent(bool is_unidentified)
+{
+    return is_unidentified ? GATE_UNIDENTIFIED : "streams";
+}
 
 /* Join the parts with slashes; "" if they do not fit, on which every file operation fails. */
 static char *make_path(char out[FILE_PATH_BYTES], const char *const *parts)
@@ -135,7 +159,7 @@ static void print_stamp(char out[DURATION_TEXT_BYTES], int64_t at_ns)
  * killed continues in it. If it is complete, the same stream has come back, as from a backup.
  */
 static void choose_folder(const struct gate_store *store, const struct gate_stream *stream,
-                          bool is_unidentified, int64_t at_ns, char out[FILE_PATH_BYTES])
+                          const char *parent, int64_t at_ns, char out[FILE_PATH_BYTES])
 {
     char stamp[DURATION_TEXT_BYTES], name[2 * DURATION_TEXT_BYTES], last[FILE_PATH_BYTES];
     print_stamp(stamp, stream->fate == GATE_REPLACED && stream->successor != NULL
@@ -144,8 +168,7 @@ static void choose_folder(const struct gate_store *store, const struct gate_stre
     unsigned number = 0;
     do {
         (void)snprintf(name, sizeof(name), "%s-%u", stamp, ++number);
-        (void)PATH(out, store->aside, is_unidentified ? GATE_UNIDENTIFIED : "streams",
-                   stream->account, stream->name, name);
+        (void)PATH(out, store->aside, parent, stream->account, stream->name, name);
     } while (is_taken(PATH(last, out, "stream")));
 }
 
@@ -178,9 +201,8 @@ static void prepare_folders(struct mover *mover)
     const struct gate_store *store = mover->store;
     char folder[FILE_PATH_BYTES];
     for (size_t i = 0; i < store->stream_count && mover->status == ST_OK; i++) {
-        if ((mover->wants_replaced && store->streams[i].fate == GATE_REPLACED) ||
-            (mover->wants_unsure && store->streams[i].may_be_deleted)) {
-            choose_folder(store, &store->streams[i], mover->is_unidentified, mover->at_ns, folder);
+        if (mover->is_wanted(&store->streams[i])) {
+            choose_folder(store, &store->streams[i], mover->parent, mover->at_ns, folder);
             mover->folders[i] = strdup(folder);
             mover->status = mover->folders[i] != NULL
                                 ? write_record(&store->streams[i], folder, mover->err)
@@ -238,7 +260,7 @@ static void link_fenced_config(const struct gate_store *store, const struct gate
     }
 }
 
-/* stamp: of the folder for the configs of fenced origins; NULL leaves those alone. */
+/* stamp: of the folder for the configs of fenced origins; NULL when links are made or moved. */
 static void place_streams(struct mover *mover, const char *stamp)
 {
     const struct gate_store *store = mover->store;
@@ -252,8 +274,7 @@ static void place_streams(struct mover *mover, const char *stamp)
             }
             place(mover, from, PATH(to, mover->folders[i], "stream"));
             link_fenced_config(store, &store->streams[i], to);
-        } else if (store->streams[i].fate == GATE_FENCED && !store->streams[i].may_be_deleted &&
-                   stamp != NULL) {
+        } else if (mover->closes_fenced && is_only_fenced(&store->streams[i])) {
             place(mover, PATH(from, store->root, account, "streams", name, "meta.inf"),
                   PATH(to, store->aside, "meta", stamp, "fenced", account, name, "meta.inf"));
         }
@@ -288,22 +309,48 @@ static enum fs_status place_all(struct mover *mover, const char *key, const char
     return mover->status;
 }
 
+int gate_lock_aside(const char *aside)
+{
+    int lock = open(aside, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    while (lock >= 0 && flock(lock, LOCK_EX) != 0 && errno == EINTR) {
+    }
+    return lock;
+}
+
 enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
                               bool *are_groups_known, struct err *err)
 {
     char stamp[DURATION_TEXT_BYTES];
     int64_t now_ns = clock_wall_ns();
-    struct mover linker = {
-        .store = store, .place = link_tree, .wants_unsure = true, .at_ns = now_ns, .err = err};
+    struct err ignored = {0};
+    struct mover linker = {.store = store,
+                           .place = link_tree,
+                           .is_wanted = is_being_replaced,
+                           .parent = "streams",
+                           .at_ns = now_ns,
+                           .err = err};
+    struct mover fenced = {.store = store,
+                           .place = link_tree,
+                           .is_wanted = is_only_fenced,
+                           .parent = GATE_FENCED_ORIGINS,
+                           .at_ns = now_ns,
+                           .err = &ignored};
     struct mover mover = {.store = store,
                           .place = rename_synced,
-                          .wants_replaced = true,
+                          .is_wanted = is_replaced,
+                          .parent = "streams",
                           .at_ns = now_ns,
                           .err = err};
     print_stamp(stamp, now_ns);
+    /* A watcher must not judge the new links by the old meta state. */
+    (void)dir_make_all(store->aside);
+    AUTO(file_close_at) int lock = gate_lock_aside(store->aside);
     /* The server may erase an unsure origin, so nothing moves until its files are linked. A kill
      * during that leaves the store as it was, and the next gate links them again. */
     TRY(place_all(&linker, key, NULL, are_groups_known));
+    /* Without links, as on another file system, a fenced origin stays whole. If it is deleted, a
+     * closed folder would stay, and a failback would find the old messages in it. */
+    mover.closes_fenced = place_all(&fenced, key, NULL, are_groups_known) == ST_OK;
     return place_all(&mover, key, stamp, are_groups_known);
 }
 
@@ -319,26 +366,36 @@ enum fs_status gate_move_aside(const struct gate_store *store, const char *key,
      * stream follows its Raft groups into the same folder. */
     struct mover mover = {.store = store,
                           .place = rename_synced,
-                          .wants_replaced = true,
-                          .is_unidentified = is_unidentified,
+                          .is_wanted = is_replaced,
+                          .parent = choose_parent(is_unidentified),
                           .at_ns = tree.st_mtim.tv_sec * NS_PER_S + tree.st_mtim.tv_nsec,
                           .err = err};
     return place_all(&mover, key, NULL, &are_groups_known);
 }
 
-enum fs_status gate_move_identified(const struct gate_store *store,
-                                    const struct gate_stream *stream, const char *folder,
-                                    struct err *err)
+enum fs_status gate_move_folder(const struct gate_store *store, const struct gate_stream *stream,
+                                const char *folder, bool is_unidentified, struct err *err)
 {
     char to[FILE_PATH_BYTES], parent[FILE_PATH_BYTES];
-    choose_folder(store, stream, false, clock_wall_ns(), to);
+    choose_folder(store, stream, choose_parent(is_unidentified), clock_wall_ns(), to);
     path_parent(parent, to);
     /* The rename offers the folder to reconcile, so its position is written first. After a kill in
-     * between, it is still unidentified, and is judged again. */
+     * between, it is still kept apart, and is judged again. */
     TRY(write_record(stream, folder, err));
     return (dir_make_all(parent) && rename_synced(folder, to))
                ? ST_OK
                : err_set_errno(err, ST_IO, errno, "cannot move %.200s to %.200s", folder, to);
+}
+
+enum fs_status gate_move_closed(const struct gate_store *store, const struct gate_stream *stream,
+                                const char *folder, struct err *err)
+{
+    char from[FILE_PATH_BYTES], to[FILE_PATH_BYTES];
+    struct mover mover = {.store = store, .place = rename_synced, .err = err};
+    if (!dir_has(PATH(from, store->root, stream->account, "streams", stream->name), "meta.inf")) {
+        place(&mover, from, PATH(to, folder, "closed"));
+    }
+    return mover.status;
 }
 
 void gate_report_streams(const struct gate_store *store, const struct gate_replies *replies,

@@ -13,6 +13,9 @@
 /* In the set-aside folder, laid out like "streams". Neither an export nor a watcher offers these. */
 #define GATE_UNIDENTIFIED "unidentified"
 
+/* Lock the set-aside folder against other changes, until the result is closed. -1 if it is missing. */
+int gate_lock_aside(const char *aside);
+
 /*
  * After gate_store_compare(): rename the superseded streams, their Raft groups and the meta state.
  * A process that is killed in here leaves a store in which the next comparison finds what remains.
@@ -27,10 +30,13 @@ enum fs_status gate_set_aside(const struct gate_store *store, const char *key,
 enum fs_status gate_move_aside(const struct gate_store *store, const char *key,
                                bool is_unidentified, struct err *err);
 
-/* Move a folder of GATE_UNIDENTIFIED to those of the replaced streams. */
-enum fs_status gate_move_identified(const struct gate_store *store,
-                                    const struct gate_stream *stream, const char *folder,
-                                    struct err *err);
+/* Move a folder that was kept apart to those of the replaced streams, or to GATE_UNIDENTIFIED. */
+enum fs_status gate_move_folder(const struct gate_store *store, const struct gate_stream *stream,
+                                const char *folder, bool is_unidentified, struct err *err);
+
+/* If the store still has this stream without its meta.inf, move that into its folder of links. */
+enum fs_status gate_move_closed(const struct gate_store *store, const struct gate_stream *stream,
+                                const char *folder, struct err *err);
 
 /* After gate_compare(): print a line for each superseded stream. */
 void gate_report_streams(const struct gate_store *store, const struct gate_replies *replies,

@@ -8,10 +8,8 @@
  * See:   gate_folders.h; src/actions/steps/recovery/step_clear.c; tests/unit/gate/test_gate_folders.c
  */
 #include <errno.h>
-#include <fcntl.h>
 #include <limits.h>
 #include <string.h>
-#include <sys/file.h>
 #include <unistd.h>
 
 #include "farshore/base/text.h"
@@ -123,22 +121,13 @@ static enum fs_status delete_folder(const struct gate_folders_options *options, 
     return remove_renamed(aside, err);
 }
 
-/* A second watcher of the store gets the same request, and uses the same name DELETING. Closing the
- * result unlocks. Without the folder there is nothing to delete, and the result is -1. */
-static int lock_deletions(const char *aside)
-{
-    int lock = open(aside, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    while (lock >= 0 && flock(lock, LOCK_EX) != 0 && errno == EINTR) {
-    }
-    return lock;
-}
-
 static enum fs_status delete_all(struct gate_folders *folders, const char *aside,
                                  struct json_span request, struct err *err)
 {
     struct watcher_folder folder;
     LOCK_SCOPE(&folders->listing_mutex);
-    AUTO(file_close_at) int lock = lock_deletions(aside);
+    /* A second watcher of the store gets the same request, and uses the same name DELETING. */
+    AUTO(file_close_at) int lock = gate_lock_aside(aside);
     TRY(remove_renamed(aside, err));
     for (struct json_list list = json_list(request, "folders"); json_list_object(&list);) {
         if (!watcher_folder_parse(list.item, &folder)) {
@@ -152,7 +141,7 @@ static enum fs_status delete_all(struct gate_folders *folders, const char *aside
 void gate_deletion_resume(const char *aside)
 {
     if (dir_has(aside, DELETING)) {
-        AUTO(file_close_at) int lock = lock_deletions(aside);
+        AUTO(file_close_at) int lock = gate_lock_aside(aside);
         (void)remove_renamed(aside, NULL);
     }
 }

@@ -253,7 +253,9 @@ static void tend_links(struct gate_linker *linker, int64_t now_ns, bool was_prov
         gate_links_update_consumers(links);
         linker->consumers_ns = next_turn(cpu_ns, NS_PER_S / 2);
     }
-    if (((links->has_removed || linker->judging.left > 0) && now_ns >= linker->judge_ns) ||
+    bool has_pending = links->has_removed || linker->judging.left > 0 ||
+                       dir_has(links->folder, "../" GATE_FENCED_ORIGINS);
+    if ((has_pending && now_ns >= linker->judge_ns) ||
         (linker->judging.unidentified > 0 && now_ns >= linker->judge_ns + IDENTIFY_NS)) {
         judge(linker, before_ns);
     }

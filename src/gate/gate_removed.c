@@ -168,29 +168,66 @@ static enum fs_status judge_unidentified(struct gate_judging *judging,
         stream.config = config.text;
         if (!gate_identify_by_tail(live, judging->region, &stream, &mirror)) {
             judging->unidentified++;
-        } else if ((status = gate_move_identified(live, &stream, folder, err)) == ST_OK) {
+        } else if ((status = gate_move_folder(live, &stream, folder, false, err)) == ST_OK) {
             report_origin(judging, &stream, live->aside);
         }
     }
     return status;
 }
 
+/* The server's meta state is newer than these links, because the gate has set the old one aside. */
+static enum fs_status judge_fenced_origin(struct gate_judging *judging,
+                                          const struct gate_store *live, const char *const *names,
+                                          const char *folder, struct err *err)
+{
+    char path[FILE_PATH_BYTES];
+    struct gate_mirror mirror;
+    struct gate_stream stream = {.account = names[0], .name = names[1]};
+    TEXT_BUF(config);
+    TRY(path_join(path, sizeof(path), folder, "stream", err));
+    enum gate_identity identity = GATE_IS_OTHER; /* of links that were never finished */
+    if (dir_has(path, "meta.inf")) {
+        TRY(store_read_config(path, names[0], names[1], judging->key, &config, err));
+        stream.config = config.text;
+        identity = gate_identify(live, judging->region, &stream, false, &mirror);
+    }
+    if (identity == GATE_IS_ORIGIN) {
+        /* The server never opens or erases a closed folder, but a failback's new replica would use
+         * it. It goes first, so that a kill leaves the links here to be judged again. */
+        stream.mirror = &mirror;
+        TRY(gate_move_closed(live, &stream, folder, err));
+        TRY(gate_move_folder(live, &stream, folder, false, err));
+        report_origin(judging, &stream, live->aside);
+    } else if (identity == GATE_IS_UNKNOWN) {
+        TRY(gate_move_folder(live, &stream, folder, true, err));
+    } else if (identity == GATE_IS_OTHER && judging->before_ns > 0) {
+        /* The server has the origin again, and the watcher's own links or the next gate protect it. */
+        path_parent(path, folder);
+        TRY(dir_remove_tree(path, path_name(folder), err));
+    }
+    return ST_OK;
+}
+
+typedef enum fs_status judge_folder_fn(struct gate_judging *judging, const struct gate_store *live,
+                                       const char *const *names, const char *folder,
+                                       struct err *err);
+
 /* NOLINTNEXTLINE(misc-no-recursion): the tree has three levels */
-static enum fs_status walk_unidentified(struct gate_judging *judging, const struct gate_store *live,
-                                        const char *folder, const char **names, size_t depth,
-                                        struct err *err)
+static enum fs_status walk_folders(struct gate_judging *judging, const struct gate_store *live,
+                                   judge_folder_fn *judge, const char *folder, const char **names,
+                                   size_t depth, struct err *err)
 {
     char path[FILE_PATH_BYTES];
     struct store_list list = {0};
     if (depth == STORE_FOLDER_NAMES) {
-        return judge_unidentified(judging, live, names, folder, err);
+        return judge(judging, live, names, folder, err);
     }
     enum fs_status status = store_list_open(&list, folder, err);
     for (size_t i = 0; i < list.count && status == ST_OK; i++) {
         names[depth] = list.entries[i]->d_name;
         status = path_join(path, sizeof(path), folder, names[depth], err);
         if (status == ST_OK) {
-            status = walk_unidentified(judging, live, path, names, depth + 1, err);
+            status = walk_folders(judging, live, judge, path, names, depth + 1, err);
         }
     }
     store_list_close(&list);
@@ -198,7 +235,26 @@ static enum fs_status walk_unidentified(struct gate_judging *judging, const stru
     return status;
 }
 
-enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
+static enum fs_status judge_fenced_origins(struct gate_judging *judging, struct err *err)
+{
+    AUTO(gate_store_end) struct gate_store live = {0};
+    char folder[FILE_PATH_BYTES];
+    TRY(gate_store_locate(&live, judging->store, err));
+    if (!dir_has(live.aside, GATE_FENCED_ORIGINS)) {
+        return ST_OK;
+    }
+    AUTO(file_close_at) int lock = gate_lock_aside(live.aside);
+    live.lock_account = judging->lock_account;
+    TRY(gate_store_read(&live, judging->key, err));
+    if (live.assigned_count == 0 || live.is_meta_unreadable) {
+        return ST_OK; /* the server has not caught up yet */
+    }
+    TRY(path_join(folder, sizeof(folder), live.aside, GATE_FENCED_ORIGINS, err));
+    return walk_folders(judging, &live, judge_fenced_origin, folder,
+                        (const char *[STORE_FOLDER_NAMES]){0}, 0, err);
+}
+
+static enum fs_status judge_removed_trees(struct gate_judging *judging, struct err *err)
 {
     AUTO(gate_store_end) struct gate_store live = {0};
     char folder[FILE_PATH_BYTES];
@@ -235,7 +291,15 @@ enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
         return ST_OK;
     }
     TRY(path_join(folder, sizeof(folder), live.aside, GATE_UNIDENTIFIED, err));
-    return walk_unidentified(judging, &live, folder, (const char *[STORE_FOLDER_NAMES]){0}, 0, err);
+    return walk_folders(judging, &live, judge_unidentified, folder,
+                        (const char *[STORE_FOLDER_NAMES]){0}, 0, err);
+}
+
+/* The gate's links come first, because they have the Raft logs, and make the watcher's needless. */
+enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err)
+{
+    enum fs_status status = judge_fenced_origins(judging, err);
+    return status_first(status, judge_removed_trees(judging, err));
 }
 
 enum fs_status gate_tend_links(struct gate_judging *judging, bool is_proven, bool is_wanted,
@@ -253,6 +317,9 @@ enum fs_status gate_tend_links(struct gate_judging *judging, bool is_proven, boo
     if (is_own || status == ST_REFUSED) {
         judging->before_ns = is_own && is_proven ? clock_mono_ns() : 0;
         status = gate_judge_removed(judging, err);
+    } else if (status == ST_OK) {
+        judging->before_ns = is_proven ? clock_mono_ns() : 0;
+        status = judge_fenced_origins(judging, err);
     }
     TRY(status);
     if (is_own) {

@@ -9,6 +9,10 @@
 
 #include "farshore/gate/gate_links.h"
 
+/* In the set-aside folder, laid out like "streams": the links of fenced origins, which a run may delete
+ * before their server has started. */
+#define GATE_FENCED_ORIGINS "fenced"
+
 struct gate_judging {
     const char *store;        /* the server's store_dir */
     const char *region, *key; /* each may be NULL */
@@ -27,7 +31,7 @@ struct gate_judging {
     size_t unidentified; /* folders that are kept apart, and that a later call may identify */
 };
 
-/* It needs no lock on the links. */
+/* It also judges GATE_FENCED_ORIGINS, and needs no lock on the links. */
 enum fs_status gate_judge_removed(struct gate_judging *judging, struct err *err);
 
 /*

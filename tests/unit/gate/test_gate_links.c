@@ -18,6 +18,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/gate/gate_print.h"
 #include "farshore/gate/gate_removed.h"
+#include "gate/gate_aside.h"
 #include "gate/gate_server_name.h"
 
 #define OLD "2026-01-01T00:00:00Z"
@@ -483,6 +484,57 @@ static void an_interrupted_judgement_keeps_the_raft_log_with_its_stream(void **s
     assert_true(has_block(scene, KEPT "stream/msgs/2.blk"));
 }
 
+/* The gate finds ORDERS fenced and no record. Its server then has no meta state. */
+static void pass_gate_after_promotion(struct scene *scene)
+{
+    AUTO(gate_store_end) struct gate_store store = {0};
+    bool are_groups_known = false;
+    assert_int_equal(gate_store_read(locate(scene, &store), NULL, NULL), ST_OK);
+    store.streams[0].fate = GATE_FENCED;
+    assert_int_equal(gate_set_aside(&store, NULL, &are_groups_known, NULL), ST_OK);
+    (void)judge(scene, true);
+    assert_string_equal(text_of(scene, KEPT), "none");
+    put(scene, "SYS/_js_/_meta_/msgs/1.blk", "newer log");
+}
+
+static void an_origin_that_is_deleted_while_its_server_starts_is_set_aside(void **state)
+{
+    struct scene *scene = *state;
+    pass_gate_after_promotion(scene);
+    meta_state = "[" RECORD "," FAILED_OVER "]";
+    (void)judge(scene, true);
+    assert_true(has_block(scene, KEPT "stream/msgs/2.blk"));
+    assert_string_equal(text_of(scene, KEPT "raft/S-R3F-old/msgs/1.blk"), "log");
+    assert_string_equal(text_of(scene, KEPT "replaced.json"), "{\"version\":1,\"after_seq\":41}");
+    assert_string_equal(text_of(scene, "jetstream/" ORDERS), "none"); /* a failback would use it */
+    gate_links_update(&scene->links, ORDERS);
+    assert_int_equal(judge(scene, true), 0);
+    assert_string_equal(text_of(scene, UNIDENTIFIED), "none");
+}
+
+static void without_a_watcher_an_export_finds_such_an_origin(void **state)
+{
+    struct scene *scene = *state;
+    struct gate_judging judging = {.store = scene->dir, .out = scene->log};
+    assert_int_equal(dir_remove_tree(scene->dir, "set-aside", NULL), ST_OK);
+    pass_gate_after_promotion(scene);
+    meta_state = "[" RECORD "," FAILED_OVER "]";
+    assert_int_equal(gate_tend_links(&judging, false, false, NULL), ST_OK);
+    assert_true(has_block(scene, KEPT "stream/msgs/2.blk"));
+}
+
+static void the_links_of_an_origin_that_stays_fenced_are_released(void **state)
+{
+    struct scene *scene = *state;
+    pass_gate_after_promotion(scene);
+    (void)judge(scene, false);
+    assert_true(has_block(scene, "set-aside/fenced/SHOP/ORDERS/*/stream/msgs/2.blk"));
+    (void)judge(scene, true);
+    assert_string_equal(text_of(scene, "set-aside/fenced"), "none");
+    assert_string_equal(text_of(scene, KEPT), "none");
+    assert_true(has_block(scene, "jetstream/" ORDERS "/msgs/2.blk"));
+}
+
 static void a_namesake_of_the_origin_is_released(void **state)
 {
     static const struct removal rows[] = {
@@ -797,6 +849,9 @@ int main(void)
         TEST(consumers_are_linked_only_without_a_proof),
         TEST(the_origin_that_a_failover_deleted_is_set_aside),
         TEST(an_interrupted_judgement_keeps_the_raft_log_with_its_stream),
+        TEST(an_origin_that_is_deleted_while_its_server_starts_is_set_aside),
+        TEST(without_a_watcher_an_export_finds_such_an_origin),
+        TEST(the_links_of_an_origin_that_stays_fenced_are_released),
         TEST(a_namesake_of_the_origin_is_released),
         TEST(the_copy_that_a_failover_restores_is_released),
         TEST(a_replica_of_a_restored_successor_is_released),
