@@ -1,19 +1,14 @@
 /*
  * outbox.c - one webhook's queue.
  *
- * The newest notice about each incident is never dropped. However long a webhook was away, it therefore
- * ends up with the present state, and no incident stays open.
+ * A webhook that was away should end up with the present state, so outdated notices are dropped first. But
+ * problems are about streams and clients, of which there can be any number, so their newest may have to go too.
  */
 #include "farshore/webhooks/outbox.h"
 
 #include <string.h>
 
-#include "farshore/base/assert.h"
 #include "farshore/base/text.h"
-
-/* Two keys for each region, the observer's contact and the runs; and the notice in flight. */
-static_assert(OUTBOX_CAPACITY > 2 * (CONFIG_MAX_REGIONS + 2) + 1,
-              "a full queue has an outdated notice");
 
 static bool is_same_incident(const struct outbox *outbox, const struct notice *a,
                              const struct notice *b)
@@ -42,16 +37,39 @@ static void remove_at(struct outbox *outbox, size_t index)
             (outbox->status.queued - index) * sizeof(outbox->entries[0]));
 }
 
+/* Of two notices that are both the newest of their incidents, the one with the lower rank is dropped. */
+static int rank_of(const struct notice *notice)
+{
+    constexpr int RANKS = NOTICE_CRITICAL + 2;
+    int rank = notice->is_resolved ? 0 : 1 + (int)notice->severity;
+    return notice->kind == NOTICE_PROBLEM ? rank : RANKS + rank;
+}
+
+/* The index of the notice that a full queue drops; OUTBOX_CAPACITY for the new one. */
+static size_t choose_dropped(const struct outbox *outbox, const struct notice *added)
+{
+    size_t lowest = 1;
+    for (size_t i = 1; i < OUTBOX_CAPACITY; i++) {
+        const struct notice *notice = &outbox->entries[i].notice;
+        if (is_outdated(outbox, i) || is_same_incident(outbox, notice, added)) {
+            return i;
+        }
+        if (rank_of(notice) < rank_of(&outbox->entries[lowest].notice)) {
+            lowest = i;
+        }
+    }
+    return rank_of(added) < rank_of(&outbox->entries[lowest].notice) ? OUTBOX_CAPACITY : lowest;
+}
+
 void outbox_add(struct outbox *outbox, const struct notice *notice, int64_t mono_ns)
 {
     if (outbox->status.queued == OUTBOX_CAPACITY) {
-        size_t index = 1;
-        while (index < OUTBOX_CAPACITY && !is_outdated(outbox, index)) {
-            index++;
-        }
-        FS_ASSERT(index < OUTBOX_CAPACITY);
-        remove_at(outbox, index);
+        size_t index = choose_dropped(outbox, notice);
         outbox->status.dropped++;
+        if (index == OUTBOX_CAPACITY) {
+            return;
+        }
+        remove_at(outbox, index);
     }
     outbox->entries[outbox->status.queued++] = (struct outbox_entry){*notice, mono_ns};
 }

@@ -41,8 +41,9 @@ struct outbox {
 };
 
 /*
- * A full queue drops its oldest notice that a later one about the same incident has outdated. The first
- * notice stays, because it may be in flight.
+ * A full queue drops its oldest notice that a later one about the same incident has outdated. Without
+ * one, it drops the oldest of the resolved or else the least severe, and a problem's before any other kind's.
+ * The first notice stays, because it may be in flight.
  */
 void outbox_add(struct outbox *outbox, const struct notice *notice, int64_t mono_ns);
 

@@ -3,6 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 #include "farshore/base/duration.h"
@@ -77,6 +78,42 @@ static void a_full_queue_keeps_the_first_notice_and_each_regions_newest(void **s
     }
 }
 
+static void add_problem(struct outbox *outbox, int number, enum notice_severity severity)
+{
+    struct notice notice = {.kind = NOTICE_PROBLEM, .severity = severity, .at_ns = number};
+    (void)snprintf(notice.subject, sizeof(notice.subject), "stream-full/S%d", number);
+    outbox_add(outbox, &notice, 0);
+}
+
+static void a_queue_full_of_distinct_incidents_drops_the_oldest_of_the_least_severe(void **state)
+{
+    struct outbox *outbox = *state;
+    add_problem(outbox, 1, NOTICE_INFO);
+    add(outbox, "rg1", 2);
+    add_problem(outbox, 3, NOTICE_CRITICAL);
+    for (int i = 4; i <= OUTBOX_CAPACITY + 10; i++) {
+        add_problem(outbox, i, NOTICE_WARNING);
+    }
+    add_problem(outbox, 1000, NOTICE_INFO);
+    assert_int_equal(outbox->status.dropped, 11);
+    assert_int_equal(outbox->status.queued, OUTBOX_CAPACITY);
+    for (int64_t i = 0; i < OUTBOX_CAPACITY; i++) {
+        assert_int_equal(outbox->entries[i].notice.at_ns, i < 3 ? i + 1 : i + 11);
+    }
+}
+
+static void a_new_notice_takes_the_place_of_the_one_that_it_outdates(void **state)
+{
+    struct outbox *outbox = *state;
+    for (int i = 0; i < OUTBOX_CAPACITY; i++) {
+        add_problem(outbox, i, NOTICE_WARNING);
+    }
+    add_problem(outbox, 5, NOTICE_INFO);
+    assert_int_equal(outbox->entries[1].notice.at_ns, 1);
+    assert_int_equal(outbox->entries[5].notice.at_ns, 6);
+    assert_int_equal(outbox->entries[OUTBOX_CAPACITY - 1].notice.at_ns, 5);
+}
+
 static void only_outdated_notices_expire(void **state)
 {
     struct outbox *outbox = *state;
@@ -132,6 +169,8 @@ int main(void)
         TEST(retry_after_extends_the_wait_and_a_rejection_ends_it),
         TEST(a_full_queue_keeps_the_first_notice_and_each_regions_newest),
         TEST(failures_and_rejections_count_from_the_last_delivery),
+        TEST(a_queue_full_of_distinct_incidents_drops_the_oldest_of_the_least_severe),
+        TEST(a_new_notice_takes_the_place_of_the_one_that_it_outdates),
         TEST(only_outdated_notices_expire),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
