@@ -104,11 +104,21 @@ const char *nats_queue_denied_subject(const struct nats_queue *queue);
 #define NATS_UNNUMBERED UINT64_MAX
 
 /*
+ * Wait until this queue may publish another numbered message. All queues of a link share one budget for those
+ * that have no reply yet: 1,024 requests to the JetStream API, or eight times as many other messages. Each
+ * queue may have a 128th of that in any case.
+ *
+ * until_ns  monotonic.
+ * Returns   false if that time has passed. True also if the queue is broken, as nats_queue_next() reports.
+ */
+bool nats_queue_await_budget(struct nats_queue *queue, int64_t until_ns);
+
+/*
  * Publish on a stream queue's link, waiting up to 2 s while its send queue is full.
  *
  * number   below options.numbers: every reply is an event with this number, and once a numbered message
  *          was dropped no later one is sent. NATS_UNNUMBERED: the message is sent as it is.
- * Returns  as nats_conn_publish().
+ * Returns  as nats_conn_publish(); ST_FULL also for a number that was not reserved.
  */
 enum fs_status nats_queue_publish(struct nats_queue *queue, const struct nats_outgoing *message,
                                   uint64_t number);

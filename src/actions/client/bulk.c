@@ -6,7 +6,7 @@
  * How:   a stream queue (nats_queue.h), plus checks on what may be published. Snapshots and fetched
  *        messages arrive in one of the link's delivery inboxes, each owned by one thread at a time.
  * Rules: a dropped chunk or a broken connection fails the whole bulk, so that a partial transfer is
- *        never taken as complete.
+ *        never taken as complete. Whatever expects a reply first waits for the connection's budget.
  * See:   bulk.h; step_snapshot.c
  */
 #include "bulk.h"
@@ -26,6 +26,8 @@
 #define PART_BYTES 1000000 /* 128 KiB is 20 times slower: the server pauses after each window */
 #define HEADER_RESERVE_BYTES 8192 /* of max_payload, reserved for headers */
 #define LARGE_INBOXES 4           /* for snapshots, and as many for readers of large ranges */
+
+constexpr int64_t BUDGET_WAIT_NS = 10 * NS_PER_S; /* as long as a writer waits for a reply */
 
 /* A range of the pool's inboxes. */
 struct inbox_class {
@@ -243,6 +245,11 @@ static enum fs_status publish(struct bulk *bulk, const struct nats_outgoing *mes
 {
     if (api_check_subject(bulk->api, message->subject, err) != ST_OK) {
         return ST_REFUSED;
+    }
+    if (number != NATS_UNNUMBERED &&
+        !nats_queue_await_budget(bulk->queue, clock_mono_ns() + BUDGET_WAIT_NS)) {
+        return err_set(err, ST_FULL, "the servers of %s have not responded to the earlier requests",
+                       bulk->link->region);
     }
     enum fs_status status = nats_queue_publish(bulk->queue, message, number);
     return status == ST_OK

@@ -20,10 +20,20 @@
 #include "farshore/base/system.h"
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
+#include "farshore/core/formats/js_api.h"
 #include "nats_client_impl.h"
 
 #define HEADERS_BYTES 4096 /* longer headers are read twice */
 #define PUBLISH_WAIT_NS (2 * NS_PER_S)
+
+/*
+ * The budget of a link's open requests, by weight. A server answers a connection's pings only after what was
+ * sent before them, and at 10,000 waiting API requests it drops all of them, also the applications'.
+ */
+constexpr size_t LINK_BUDGET = 8192;
+constexpr size_t QUEUE_RESERVE = 64; /* so that a small transfer does not wait for a large one */
+constexpr size_t API_WEIGHT = 8;     /* a stream's message has 1 */
+constexpr int64_t BUDGET_POLL_NS = 50 * NS_PER_MS; /* only its own replies wake a queue */
 
 struct nats_queue {
     LIST_ENTRY(nats_queue) list;
@@ -40,6 +50,7 @@ struct nats_queue {
     atomic_bool has_published;
     uint64_t first_id;                    /* of its numbers */
     char denied_subject[NATS_TEXT_BYTES]; /* "" none */
+    size_t open_count, open_weight;       /* its numbered messages that have no reply yet */
 };
 
 /* ---- on nats.c's threads ---- */
@@ -130,6 +141,15 @@ void nats_queue_put_reply(struct request_entry *entry, const struct nats_message
     nats_request_count_reply(entry, rtt_ns > 0 ? rtt_ns : 0);
 }
 
+/* A queue's messages are nearly all of one kind, so their mean weight will do. */
+static void release_budget(struct nats_queue *queue)
+{
+    if (queue->open_count > 0) {
+        queue->open_weight -= queue->open_weight / queue->open_count;
+        queue->open_count--;
+    }
+}
+
 void nats_queue_put_streamed(struct nats_link *link, uint64_t id, size_t inbox,
                              const struct nats_message *message)
 {
@@ -141,6 +161,7 @@ void nats_queue_put_streamed(struct nats_link *link, uint64_t id, size_t inbox,
             struct nats_event *event = add_message(queue, link, message);
             if (event != NULL && id != 0) {
                 event->number = id - queue->first_id;
+                release_budget(queue);
             }
             return;
         }
@@ -223,6 +244,12 @@ static int64_t collect_ended(struct nats_queue *queue, int64_t now_ns)
     return first_ns;
 }
 
+static void await_change(struct nats_queue *queue, int64_t until_ns)
+{
+    const struct timespec wake = {(time_t)(until_ns / NS_PER_S), (long)(until_ns % NS_PER_S)};
+    (void)pthread_cond_timedwait(&queue->changed, &queue->client->mutex, &wake);
+}
+
 enum fs_status nats_queue_next(struct nats_queue *queue, int64_t until_ns, struct nats_event **out)
 {
     LOCK_SCOPE(&queue->client->mutex);
@@ -232,9 +259,7 @@ enum fs_status nats_queue_next(struct nats_queue *queue, int64_t until_ns, struc
         if (queue->first != NULL || queue->is_broken || now_ns >= until_ns) {
             break;
         }
-        wake_ns = wake_ns < until_ns ? wake_ns : until_ns;
-        const struct timespec wake = {(time_t)(wake_ns / NS_PER_S), (long)(wake_ns % NS_PER_S)};
-        (void)pthread_cond_timedwait(&queue->changed, &queue->client->mutex, &wake);
+        await_change(queue, wake_ns < until_ns ? wake_ns : until_ns);
     }
     if (queue->is_broken) {
         return ST_IO;
@@ -277,6 +302,37 @@ enum fs_status nats_queue_send(struct nats_queue *queue, struct nats_link *link,
     return nats_request_start(queue, link, message, options, &id);
 }
 
+static bool has_budget(const struct nats_queue *queue)
+{
+    size_t weight = 0;
+    for (const struct nats_queue *other = LIST_FIRST(&queue->client->queues); other != NULL;
+         other = LIST_NEXT(other, list)) {
+        weight += other->link == queue->link ? other->open_weight : 0;
+    }
+    return weight < LINK_BUDGET || queue->open_weight < QUEUE_RESERVE;
+}
+
+bool nats_queue_await_budget(struct nats_queue *queue, int64_t until_ns)
+{
+    LOCK_SCOPE(&queue->client->mutex);
+    while (!has_budget(queue) && !queue->is_broken && queue->denied_subject[0] == '\0') {
+        int64_t now_ns = clock_mono_ns();
+        if (now_ns >= until_ns) {
+            return false;
+        }
+        await_change(queue, now_ns + BUDGET_POLL_NS);
+    }
+    return true;
+}
+
+static void take_budget(struct nats_queue *queue, const char *subject)
+{
+    bool is_of_api = js_subject_after(subject, JS_API) != NULL;
+    LOCK_SCOPE(&queue->client->mutex);
+    queue->open_count++;
+    queue->open_weight += is_of_api ? API_WEIGHT : 1;
+}
+
 enum fs_status nats_queue_publish(struct nats_queue *queue, const struct nats_outgoing *message,
                                   uint64_t number)
 {
@@ -285,9 +341,18 @@ enum fs_status nats_queue_publish(struct nats_queue *queue, const struct nats_ou
     if (number == NATS_UNNUMBERED) {
         return nats_link_publish(queue->link, message, 0, PUBLISH_WAIT_NS);
     }
-    FS_ASSERT(number < queue->stream.numbers);
+    if (number >= queue->stream.numbers) { /* callers estimate that count from outside data */
+        return ST_FULL;
+    }
     ordered.order = queue->first_id;
-    return nats_link_publish(queue->link, &ordered, queue->first_id + number, PUBLISH_WAIT_NS);
+    take_budget(queue, message->subject);
+    enum fs_status status =
+        nats_link_publish(queue->link, &ordered, queue->first_id + number, PUBLISH_WAIT_NS);
+    if (status != ST_OK) {
+        LOCK_SCOPE(&queue->client->mutex);
+        release_budget(queue);
+    }
+    return status;
 }
 
 void nats_queue_watch_links(struct nats_queue *queue)

@@ -138,9 +138,10 @@ static enum fs_status execute_apply_holes(struct step_ctx *ctx, struct api_reply
         err_reset(err);
         return ST_OK;
     }
-    if (status != ST_OK) {
-        return status == ST_IO ? ST_TIMEOUT : status; /* the step is tried again */
+    if (status == ST_IO || status == ST_FULL) {
+        return ST_TIMEOUT; /* the step is tried again */
     }
+    TRY(status);
     return step_done(reply, "%" PRIu64 " removed messages were erased", self.erased);
 }
 

@@ -227,6 +227,48 @@ static void a_stream_queue_numbers_replies_and_breaks_at_a_gap(void **state)
     nats_queue_close(writer);
 }
 
+static struct nats_queue *open_writer(size_t link)
+{
+    return nats_queue_open_stream(&test.links[link], &(struct nats_stream_options){.numbers = 1});
+}
+
+/* Returns how many messages the writer could send without a reply. */
+static size_t fill_budget(struct nats_queue *writer, const char *subject)
+{
+    size_t count = 0;
+    while (count < 100000 && nats_queue_await_budget(writer, 0)) {
+        fake_nats.message_count = 0;
+        assert_int_equal(nats_queue_publish(writer, &(struct nats_outgoing){.subject = subject}, 0),
+                         ST_OK);
+        count++;
+    }
+    return count;
+}
+
+static void the_writers_of_a_link_share_one_budget_of_open_requests(void **)
+{
+    static const char request[] = "$JS.API.STREAM.MSG.DELETE.A";
+    struct nats_queue *first = open_writer(0), *second = open_writer(0), *other = open_writer(1);
+    assert_int_equal(fill_budget(other, "orders"), 8192);
+    assert_int_equal(fill_budget(second, request), 1024);
+    fake_reply(0, "a reply counts before it is taken");
+    assert_int_equal(fill_budget(second, request), 1);
+    assert_int_equal(fill_budget(first, request), 8); /* no writer starves */
+    nats_queue_close(second);
+    assert_int_equal(fill_budget(first, request), 1024 - 8);
+    nats_queue_close(first);
+    nats_queue_close(other);
+}
+
+static void a_message_beyond_the_reserved_numbers_is_refused(void **)
+{
+    struct nats_queue *writer = open_writer(0);
+    assert_int_equal(nats_queue_publish(writer, &(struct nats_outgoing){.subject = "a"}, 1),
+                     ST_FULL);
+    assert_int_equal(fake_nats.message_count, 0);
+    nats_queue_close(writer);
+}
+
 static void a_link_subscribes_only_to_the_delivery_inboxes_that_it_uses(void **state)
 {
     char inbox[NATS_INBOX_BYTES];
@@ -279,6 +321,8 @@ int main(void)
         ONE(a_closed_queue_forgets_its_requests),
         ONE(a_watching_queue_gets_states_and_errors),
         ONE(a_stream_queue_numbers_replies_and_breaks_at_a_gap),
+        ONE(the_writers_of_a_link_share_one_budget_of_open_requests),
+        ONE(a_message_beyond_the_reserved_numbers_is_refused),
         ONE(a_link_subscribes_only_to_the_delivery_inboxes_that_it_uses),
         cmocka_unit_test_setup_teardown(
             the_connections_own_server_sets_the_time_but_no_leaf_or_application, begin, end),
