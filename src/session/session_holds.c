@@ -55,6 +55,7 @@ static const struct nats_subscription subscriptions[] = {
 struct account_link {
     struct nats_link nats;
     char account[ACCOUNT_BYTES]; /* "" unknown */
+    atomic_size_t max_payload;
 };
 
 struct queue {
@@ -265,6 +266,7 @@ static void take_reply(struct queue *queue, struct request_tag tag, struct json_
             strbuf_reset(&queue->config);
             strbuf_put_bytes(&queue->config, info.config.raw.text, info.config.raw.length);
         }
+        keeper->audit.max_payload = atomic_load(&queue->link->max_payload);
         job_audit_note_info(&keeper->audit, tag.turn, &info, clock_mono_ns());
     } else if (hold_list_read(body, json_span_buf(&queue->config), &list)) {
         if (tag.kind == HOLD_SEND_LIST) {
@@ -374,6 +376,11 @@ static void follow_model(struct session_holds *holds)
         struct account_link *link = &listener->links[i];
         observe_logins_connect(holds->logins, listener->region, i, listener->client, &link->nats,
                                link);
+        if (atomic_load(&link->nats.is_up)) {
+            struct nats_link_status status;
+            nats_link_status(&link->nats, &status);
+            atomic_store(&link->max_payload, (size_t)status.max_payload);
+        }
     }
     pthread_mutex_lock(&listener->mutex);
     for (size_t i = 0; i < listener->region->nats.observe.count; i++) {

@@ -46,6 +46,7 @@ static void free_row(struct watched *row)
 {
     removal_log_end(&row->log);
     removed_end(&row->removed);
+    removed_memory_end(&row->gaps);
     free(row->info);
     free(row);
 }
@@ -164,7 +165,7 @@ static void compare(const struct eraser_turn *turn, struct watched *row)
     if (row->is_fresh || atomic_load(turn->is_paused)) {
         return;
     }
-    row->is_fresh = removed_read(&pair, &row->removed, &row->problem) == ST_OK &&
+    row->is_fresh = removed_read(&pair, &row->gaps, &row->removed, &row->problem) == ST_OK &&
                     take_comparison(row, &row->problem) == ST_OK;
     row->is_compared = row->is_fresh;
     row->compared_digest = mirror->digest;
@@ -288,8 +289,9 @@ static void report_problem(const struct eraser_turn *turn, struct watched *row)
         row->is_compared = false;
         row->rests_until_ns = clock_mono_ns() + wide_least(row->failures * REST_NS, REST_MOST_NS);
     } else if (row->is_fresh && row->removed.has_too_many_gaps) {
-        text = "it or its origin has over a million gaps, so only the messages before the origin's "
-               "first one are erased";
+        text =
+            "it or its origin has too many gaps to list, so only the messages before the origin's "
+            "first one are erased. Run \"farshore plan repair\"";
     } else {
         row->failures = row->is_fresh && row->log.count == 0 ? 0 : row->failures;
         row->reported_problem = row->failures == 0 ? 0 : row->reported_problem;

@@ -20,8 +20,9 @@ struct watched {
     struct removal_log log;
     bool is_listed; /* in this turn */
     int64_t listed_ns;
-    /* The last comparison. It keeps its sequences and its gaps only during the turn that made it. */
+    /* The last comparison. It keeps its replies and its result only during the turn that made it. */
     struct removed removed;
+    struct removed_memory gaps;
     bool is_compared, is_fresh;
     uint64_t compared_digest;
     int64_t compared_ns, rests_until_ns;

@@ -12,10 +12,12 @@
 #include <string.h>
 
 #include "actions/client/api_erase.h"
+#include "actions/client/bulk.h"
 #include "eraser_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
+#include "farshore/core/formats/info_lists.h"
 #include "farshore/core/util/small_json.h"
 
 #define DELETES_MOST 64      /* for more, the subjects are compared first */
@@ -148,11 +150,35 @@ static void purge_subject(struct json_reader *in, void *target)
     }
 }
 
-static bool query_subjects(struct sender *sender, struct copy_stream stream,
+static bool query_subjects_from(const struct copy_pair *pair, struct copy_stream stream,
+                                uint64_t offset, struct api_reply *reply)
+{
+    const char *body = JSON_BODY(JSON_TEXT("subjects_filter", ">"), JSON_UINT("offset", offset));
+    return copy_query(pair, JS_STREAM_INFO, stream, body, reply, NULL) == ST_OK;
+}
+
+/*
+ * False also if the list of the stream's `count` subjects is too large. A request cannot limit its page, so
+ * only the last one can be short, and the list's size is estimated from that.
+ */
+static bool query_subjects(struct sender *sender, struct copy_stream stream, uint64_t count,
                            struct api_reply *reply)
 {
-    return copy_query(&sender->scan->pair, JS_STREAM_INFO, stream,
-                      JSON_BODY(JSON_TEXT("subjects_filter", ">")), reply, NULL) == ST_OK;
+    constexpr uint64_t SAMPLED = 64;
+    constexpr size_t ESCAPES_BYTES = 2; /* an advisory escapes the quotes */
+    const struct copy_pair *pair = &sender->scan->pair;
+    if (count > SAMPLED) {
+        if (!query_subjects_from(pair, stream, count - SAMPLED, reply)) {
+            return false;
+        }
+        size_t mean_bytes =
+            json_get(json_span_buf(&reply->body), "state.subjects").length / SAMPLED;
+        size_t each_bytes = mean_bytes + mean_bytes / 4 + ESCAPES_BYTES;
+        if (!info_list_fits(count, each_bytes, bulk_payload(pair->api, stream.region))) {
+            return false;
+        }
+    }
+    return query_subjects_from(pair, stream, 0, reply);
 }
 
 /* False unless this is the whole list of the origin that was compared, and that origin is still intact. */
@@ -186,9 +212,9 @@ static void purge_subjects(struct sender *sender)
     API_REPLY(reply);
     if (in_origin <= SUBJECTS_MOST && in_mirror > 1 &&
         sender->row->chosen.ranges[0].first < sender->row->stays_seq &&
-        query_subjects(sender, scan->pair.origin, &reply) &&
+        query_subjects(sender, scan->pair.origin, in_origin, &reply) &&
         read_origin_subjects(&subjects, json_span_buf(&reply.body)) &&
-        query_subjects(sender, scan->pair.mirror, &reply)) {
+        query_subjects(sender, scan->pair.mirror, in_mirror, &reply)) {
         (void)json_decode(json_get(json_span_buf(&reply.body), "state"), fields, &subjects);
         flush(sender);
     }

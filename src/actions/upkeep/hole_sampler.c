@@ -44,6 +44,7 @@ struct sampled {
     uint64_t content;       /* a hash of what the newer one says */
     uint64_t digest;        /* of the hint at that time */
     int64_t listed_ns, rests_until_ns;
+    struct removed_memory gaps;
 };
 
 struct hole_sampler {
@@ -70,7 +71,9 @@ static void drop_samples(struct sampled *row)
 static void drop_rows(struct hole_sampler *sampler)
 {
     while (sampler->count > 0) {
-        drop_samples(&sampler->rows[--sampler->count]);
+        struct sampled *row = &sampler->rows[--sampler->count];
+        drop_samples(row);
+        removed_memory_end(&row->gaps);
     }
 }
 
@@ -169,13 +172,10 @@ static uint64_t put_holes(const struct seq_set *excess, uint64_t first_seq, stru
 }
 
 /* The stream may end in sequences that never had a message, and which no mirror reaches. */
-static uint64_t find_last_needed(const struct copy_scan *scan)
+static uint64_t find_last_needed(const struct removed *removed)
 {
-    AUTO(seq_set_end) struct seq_set held = {0};
-    uint64_t last = scan->origin.msgs > 0 ? scan->origin.last_seq : 0;
-    if (seq_set_read(json_span_buf(&scan->origin_info.body), &held) && held.count > 0) {
-        last = held.ranges[held.count - 1].last;
-    }
+    const struct copy_scan *scan = &removed->scan;
+    uint64_t last = removed->last_held_seq;
     uint64_t erased = scan->excess.count > 0 ? scan->excess.ranges[scan->excess.count - 1].last : 0;
     return last > erased ? last : erased;
 }
@@ -208,7 +208,7 @@ static bool take_comparison(const struct eraser_turn *turn, struct sampled *row,
     }
     /* A failover uses no sample from before its origin's creation. */
     uint64_t content = hash_u64(hash_text(HASH_SEED, text.text), (uint64_t)origin->created_ns);
-    JSON_ADD(&out, JSON_UINT("last_seq", find_last_needed(scan)),
+    JSON_ADD(&out, JSON_UINT("last_seq", find_last_needed(removed)),
              JSON_INT("at_ns", clock_wall_ns()));
     json_close(&out, '}');
     /* The model has an origin's first sequence, which is enough unless a lost write has moved it. */
@@ -257,7 +257,7 @@ static void sample_row(void *context, size_t index)
     bool is_read =
         (!mirror->is_of_queue || api_list_consumers(pair.api, mirror->origin_region, mirror->origin,
                                                     &consumers, NULL, &err) == ST_OK) &&
-        removed_read(&pair, &removed, &err) == ST_OK && !removed.is_deleted;
+        removed_read(&pair, &row->gaps, &removed, &err) == ST_OK && !removed.is_deleted;
     bool is_queue = stream_config_of(copy_config_of(&removed.scan.origin_info)).is_queue;
     if (is_read && !(is_queue && is_in_release(&removed.scan, json_span_buf(&consumers)))) {
         settle_pending(row, &removed.scan.mirror);

@@ -13,8 +13,6 @@
 
 #include "farshore/core/formats/stream_info.h"
 
-#define JOB_AUDIT_GAPS_MOST 1000000 /* about 7 MB in one reply */
-
 enum audit_step {
     AUDIT_IDLE,
     AUDIT_INFO,    /* the queue's STREAM.INFO */
@@ -28,6 +26,8 @@ struct job_audit {
     uint64_t first_seq;  /* of the queue */
     uint64_t gaps;       /* removed jobs after that one */
     bool is_incomplete;  /* they were too many to compare */
+    bool are_gaps_noted; /* none is new since the last list of them */
+    size_t max_payload;  /* of the server; the caller keeps it current. 0: unknown */
     int64_t created_ns;  /* of the queue; 0 before the first reply */
     int64_t newest_ns;   /* the creation of the newest worker; -1 before the first list */
     enum audit_step step;

@@ -12,10 +12,12 @@
 #include <inttypes.h>
 #include <string.h>
 
+#include "actions/client/bulk.h"
 #include "actions/streams/stored_message.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/wait.h"
+#include "farshore/core/formats/info_lists.h"
 #include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
@@ -24,7 +26,6 @@
 #include "repair_impl.h"
 
 #define ANSWER_NS (3 * NS_PER_S)
-#define GAPS_MOST 200000 /* in one reply; a stream with more is read instead */
 
 enum fs_status copy_query(const struct copy_pair *pair, const char *prefix,
                           struct copy_stream stream, const char *body, struct api_reply *reply,
@@ -41,6 +42,18 @@ enum fs_status copy_query(const struct copy_pair *pair, const char *prefix,
     return reply->code == absent ? ST_END
                                  : err_set(err, ST_TIMEOUT, "%.200s cannot be queried: %.200s",
                                            stream.name, reply->text);
+}
+
+uint64_t copy_count_gaps(const struct copy_state *state)
+{
+    return state->msgs > 0 ? state->last_seq - state->first_seq + 1 - state->msgs : 0;
+}
+
+bool copy_gaps_fit(const struct copy_pair *pair, struct copy_stream stream,
+                   const struct copy_state *state)
+{
+    return info_gaps_fit(copy_count_gaps(state), state->last_seq,
+                         bulk_payload(pair->api, stream.region));
 }
 
 static enum fs_status query_info(const struct copy_pair *pair, struct copy_stream stream,
@@ -144,11 +157,11 @@ static enum fs_status list_sequences(const struct copy_pair *pair, struct copy_s
     struct stream_message message;
     seq_set_end(out);
     enum fs_status status = query_info(pair, stream, NULL, &reply, state, err);
-    uint64_t gaps = state->msgs > 0 ? state->last_seq - state->first_seq + 1 - state->msgs : 0;
-    if (status == ST_OK && gaps > 0 && gaps <= GAPS_MOST) {
+    bool fits = copy_gaps_fit(pair, stream, state); /* otherwise the stream is read */
+    if (status == ST_OK && copy_count_gaps(state) > 0 && fits) {
         status = query_info(pair, stream, "{\"deleted_details\":true}", &reply, state, err);
     }
-    if (status == ST_OK && (gaps > GAPS_MOST || !seq_set_read(json_span_buf(&reply.body), out))) {
+    if (status == ST_OK && (!fits || !seq_set_read(json_span_buf(&reply.body), out))) {
         seq_set_end(out);
         status = open_reader(pair, stream, state, &reader, err);
         while (status == ST_OK && (status = stream_reader_next(reader, &message, err)) == ST_OK) {

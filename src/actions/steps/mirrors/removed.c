@@ -15,7 +15,6 @@
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
 
-#define GAPS_MOST 1000000 /* about 7 MB in one reply */
 #define OTHER_HISTORY "its origin has other messages under the same sequences"
 
 static bool is_plain_mirror(const struct stream_config *config)
@@ -67,11 +66,6 @@ const char *removed_find_doubt(struct json_span origin_info, struct json_span mi
     return has_other_history(&origin, &mirror) ? OTHER_HISTORY : NULL;
 }
 
-static uint64_t gaps_of(const struct copy_state *state)
-{
-    return state->msgs > 0 ? state->last_seq - state->first_seq + 1 - state->msgs : 0;
-}
-
 /* ST_END if the meta leader knows no such stream. */
 static enum fs_status read_stream(struct removed *self, bool is_origin, bool with_gaps,
                                   struct err *err)
@@ -86,7 +80,7 @@ static enum fs_status read_stream(struct removed *self, bool is_origin, bool wit
         !stream_info_of(json_span_buf(&info->body)).is_led) {
         return err_set(err, ST_TIMEOUT, "%.255s has no leader", stream.name);
     }
-    self->listed_gaps += with_gaps ? gaps_of(state) : 0;
+    self->listed_gaps += with_gaps ? copy_count_gaps(state) : 0;
     return ST_OK;
 }
 
@@ -121,43 +115,84 @@ static enum fs_status await_mirror(struct removed *self, uint64_t seq, struct er
 }
 
 /* Without the list of its gaps, a stream is taken to have none. */
-static enum fs_status take_sequences(const struct api_reply *info, const struct copy_state *state,
-                                     bool has_gaps, struct seq_set *out, struct err *err)
+static void take_range(const struct copy_state *state, struct seq_set *out)
 {
-    if (has_gaps && !seq_set_read(json_span_buf(&info->body), out)) {
-        return err_set(err, ST_AGAIN, "a server listed gaps that contradict its count of messages");
-    }
-    if (!has_gaps && state->msgs > 0) {
+    if (state->msgs > 0) {
         seq_set_add(out, (struct seq_range){state->first_seq, state->last_seq, state->first_seq});
     }
+}
+
+/* A gap never fills. So if the listed ones explain the stream's count of messages, it has no others. */
+static bool recall_sequences(const struct listed_gaps *listed, const struct copy_state *state,
+                             struct seq_set *out)
+{
+    AUTO(seq_set_end) struct seq_set range = {0};
+    if (listed->created_ns != state->created_ns || state->first_seq < listed->first_seq ||
+        state->last_seq < listed->last_seq) {
+        return false;
+    }
+    take_range(state, &range);
+    seq_set_select(&listed->held, &range, true, listed->last_seq, out);
+    uint64_t next = state->first_seq > listed->last_seq ? state->first_seq : listed->last_seq + 1;
+    if (next <= state->last_seq) {
+        seq_set_add(out, (struct seq_range){next, state->last_seq, next});
+    }
+    return !out->has_failed && out->total == state->msgs;
+}
+
+/* Bring `listed` up to the stream's state, with a request only if it has new gaps. */
+static enum fs_status update_gaps(struct removed *self, bool is_origin, struct listed_gaps *listed,
+                                  struct err *err)
+{
+    struct copy_scan *scan = &self->scan;
+    const struct api_reply *info = is_origin ? &scan->origin_info : &scan->mirror_info;
+    const struct copy_state *state = is_origin ? &scan->origin : &scan->mirror;
+    AUTO(seq_set_end) struct seq_set held = {0};
+    if (copy_count_gaps(state) == 0) {
+        take_range(state, &held);
+    } else if (!recall_sequences(listed, state, &held)) {
+        seq_set_end(&held);
+        TRY(is_origin ? read_origin(self, true, err) : read_stream(self, false, true, err));
+        if (!seq_set_read(json_span_buf(&info->body), &held)) {
+            return err_set(err, ST_AGAIN,
+                           "a server listed gaps that contradict its count of messages");
+        }
+    }
+    seq_set_end(&listed->held);
+    *listed = (struct listed_gaps){held, state->created_ns, state->first_seq, state->last_seq};
+    held = (struct seq_set){0};
     return ST_OK;
 }
 
-static enum fs_status compare(struct removed *self, struct err *err)
+static enum fs_status compare(struct removed *self, struct removed_memory *memory, struct err *err)
 {
     struct copy_scan *scan = &self->scan;
-    AUTO(seq_set_end) struct seq_set origin = {0};
-    AUTO(seq_set_end) struct seq_set mirror = {0};
+    const struct copy_pair *pair = &scan->pair;
+    AUTO(seq_set_end) struct seq_set origin_range = {0};
+    AUTO(seq_set_end) struct seq_set mirror_range = {0};
     bool replaces = stream_config_of(copy_config_of(&scan->origin_info)).replaces_messages;
-    bool has_gaps = gaps_of(&scan->origin) > 0 || gaps_of(&scan->mirror) > 0;
+    bool has_gaps = copy_count_gaps(&scan->origin) > 0 || copy_count_gaps(&scan->mirror) > 0;
     bool needs_gaps = has_gaps && do_counts_differ(scan, replaces);
-    self->has_too_many_gaps =
-        needs_gaps && (gaps_of(&scan->origin) > GAPS_MOST || gaps_of(&scan->mirror) > GAPS_MOST);
+    self->has_too_many_gaps = needs_gaps && !(copy_gaps_fit(pair, pair->origin, &scan->origin) &&
+                                              copy_gaps_fit(pair, pair->mirror, &scan->mirror));
     bool lists = needs_gaps && !self->has_too_many_gaps;
     if (lists) {
-        TRY(read_origin(self, true, err));
+        TRY(update_gaps(self, true, &memory->origin, err));
     }
-    TRY(take_sequences(&scan->origin_info, &scan->origin, lists, &origin, err));
-    if (replaces && origin.count > 0) {
-        TRY(await_mirror(self, origin.ranges[origin.count - 1].last, err));
+    take_range(&scan->origin, &origin_range);
+    const struct seq_set *origin = lists ? &memory->origin.held : &origin_range;
+    self->last_held_seq = origin->count > 0 ? origin->ranges[origin->count - 1].last : 0;
+    if (replaces) {
+        TRY(await_mirror(self, self->last_held_seq, err));
     }
     if (lists) {
-        TRY(read_stream(self, false, true, err));
+        TRY(update_gaps(self, false, &memory->mirror, err));
     }
-    TRY(take_sequences(&scan->mirror_info, &scan->mirror, lists, &mirror, err));
+    take_range(&scan->mirror, &mirror_range);
+    const struct seq_set *mirror = lists ? &memory->mirror.held : &mirror_range;
     bool is_whole = lists || !has_gaps || scan->origin.msgs == 0;
     self->known_seq = is_whole ? scan->origin.last_seq : scan->origin.first_seq - 1;
-    seq_set_select(&mirror, &origin, false, self->known_seq, &scan->excess);
+    seq_set_select(mirror, origin, false, self->known_seq, &scan->excess);
     return ST_OK;
 }
 
@@ -171,10 +206,12 @@ static enum fs_status take_all(struct removed *self, struct err *err)
     }
     self->is_deleted = true;
     self->known_seq = scan->mirror.last_seq;
-    return take_sequences(&scan->mirror_info, &scan->mirror, false, &scan->excess, err);
+    take_range(&scan->mirror, &scan->excess);
+    return ST_OK;
 }
 
-enum fs_status removed_read(const struct copy_pair *pair, struct removed *out, struct err *err)
+enum fs_status removed_read(const struct copy_pair *pair, struct removed_memory *memory,
+                            struct removed *out, struct err *err)
 {
     removed_end(out);
     out->scan.pair = *pair;
@@ -184,13 +221,20 @@ enum fs_status removed_read(const struct copy_pair *pair, struct removed *out, s
         if (status == ST_END) {
             status = take_all(out, err);
         } else if (status == ST_OK) {
-            status = compare(out, err);
+            status = compare(out, memory, err);
         }
     }
     if (status == ST_END) {
         return err_set(err, ST_AGAIN, "it or its origin was deleted just now");
     }
     return out->scan.excess.has_failed ? err_no_memory(err) : status;
+}
+
+void removed_memory_end(struct removed_memory *memory)
+{
+    seq_set_end(&memory->origin.held);
+    seq_set_end(&memory->mirror.held);
+    *memory = (struct removed_memory){0};
 }
 
 void removed_end(struct removed *removed)

@@ -26,6 +26,13 @@ enum fs_status copy_query(const struct copy_pair *pair, const char *prefix,
                           struct copy_stream stream, const char *body, struct api_reply *reply,
                           struct err *err);
 
+/* The sequences between the stream's first and last one that have no message. */
+uint64_t copy_count_gaps(const struct copy_state *state);
+
+/* May they be listed? See core/formats/info_lists.h. */
+bool copy_gaps_fit(const struct copy_pair *pair, struct copy_stream stream,
+                   const struct copy_state *state);
+
 /* Query both streams again. ST_REFUSED if there is an obstacle now, or the origin has gone back. */
 enum fs_status copy_prove_intact(struct copy_scan *scan, struct err *err);
 

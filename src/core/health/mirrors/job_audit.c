@@ -13,6 +13,7 @@
 #include <string.h>
 
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/info_lists.h"
 #include "farshore/core/util/wide.h"
 
 #define JOBS_MOST (UINT64_C(1) << 23) /* from base_seq on */
@@ -22,6 +23,8 @@
 #define SUSPECT_PAUSE_NS (2 * NS_PER_S)
 #define PAUSE_NS (5 * NS_PER_S)
 #define PAUSE_PER_GAP_NS NS_PER_MS
+
+constexpr int64_t PAUSED_GAPS_MOST = 1000000;
 
 enum fate {
     FATE_OPEN,
@@ -165,13 +168,18 @@ void job_audit_note_info(struct job_audit *audit, uint32_t turn, const struct st
         strbuf_reset(&audit->fates);
         audit->base_seq = 1;
     }
+    bool has_same_gaps = audit->created_ns == info->created_ns &&
+                         audit->first_seq == info->state.first_seq &&
+                         audit->gaps == info->num_deleted;
+    audit->are_gaps_noted = audit->are_gaps_noted && has_same_gaps;
     audit->created_ns = info->created_ns;
     audit->first_seq = info->state.first_seq;
     audit->gaps = info->num_deleted;
     if (audit->is_baseline) { /* its gaps may be far from job 1 */
         settle(audit);
     }
-    if (audit->step == AUDIT_INFO && audit->gaps > 0 && audit->gaps <= JOB_AUDIT_GAPS_MOST) {
+    if (audit->step == AUDIT_INFO && audit->gaps > 0 && !audit->are_gaps_noted &&
+        info_gaps_fit(audit->gaps, info->state.last_seq, audit->max_payload)) {
         enter(audit, AUDIT_DETAILS, mono_ns);
         return;
     }
@@ -180,7 +188,8 @@ void job_audit_note_info(struct job_audit *audit, uint32_t turn, const struct st
          listed++) {
         note_gap(audit, json_u64(gaps.item, ""));
     }
-    audit->is_incomplete = audit->is_incomplete || listed < audit->gaps;
+    audit->is_incomplete = audit->is_incomplete || (listed < audit->gaps && !audit->are_gaps_noted);
+    audit->are_gaps_noted = !audit->is_incomplete;
     if (audit->is_baseline) {
         settle(audit);
     }
@@ -209,7 +218,7 @@ bool job_audit_note_list(struct job_audit *audit, uint32_t turn, int64_t newest_
     audit->newest_ns = wide_later(audit->newest_ns, wide_count(newest_ns));
     audit->is_suspect =
         audit->is_suspect && audit->round_mono_ns - audit->suspect_mono_ns < REMOVAL_NS;
-    int64_t gaps = wide_least(wide_signed(audit->gaps), JOB_AUDIT_GAPS_MOST);
+    int64_t gaps = wide_least(wide_signed(audit->gaps), PAUSED_GAPS_MOST);
     enter(audit, AUDIT_IDLE,
           mono_ns + (audit->is_suspect && is_covered ? SUSPECT_PAUSE_NS
                                                      : PAUSE_NS + gaps * PAUSE_PER_GAP_NS));

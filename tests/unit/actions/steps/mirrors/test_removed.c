@@ -5,6 +5,7 @@
 
 #include <string.h>
 
+#include "actions/client/bulk.h"
 #include "actions/steps/mirrors/removed.h"
 #include "farshore/base/array.h"
 #include "farshore/core/formats/js_errors.h"
@@ -28,6 +29,7 @@ static struct {
     unsigned lists; /* requests for the gaps */
 } servers;
 static struct removed removed;
+static struct removed_memory memory;
 static struct err err;
 
 enum fs_status __wrap_api_read(struct api *api, const struct api_request *request,
@@ -48,6 +50,12 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     return ST_OK;
 }
 
+typeof(bulk_payload) __wrap_bulk_payload;
+size_t __wrap_bulk_payload(struct api *, const char *)
+{
+    return (size_t)1 << 20;
+}
+
 static enum fs_status compare(const char *origin, const char *mirror)
 {
     const struct copy_pair pair = {.origin = {"east", "A"}, .mirror = {"west", "M"}};
@@ -55,13 +63,14 @@ static enum fs_status compare(const char *origin, const char *mirror)
     servers.mirror = mirror;
     servers.lists = 0;
     err_reset(&err);
-    return removed_read(&pair, &removed, &err);
+    return removed_read(&pair, &memory, &removed, &err);
 }
 
 static int end(void **state)
 {
     (void)state;
     removed_end(&removed);
+    removed_memory_end(&memory);
     return 0;
 }
 
@@ -75,9 +84,25 @@ static void gaps_are_listed_only_if_the_counts_differ_and_they_are_not_too_many(
         compare(ORIGIN(LIMITS, STATE(8, 1, 10, "03", "")), MIRROR(STATE(8, 1, 10, "03", ""))),
         ST_OK);
     assert_true(removed.scan.excess.total == 0 && servers.lists == 0);
-    assert_int_equal(compare(ORIGIN(LIMITS, STATE(2, 3, 2000000, "04", "")), WHOLE), ST_OK);
+    assert_int_equal(compare(ORIGIN(LIMITS, STATE(2, 3, 200000, "04", "")), WHOLE), ST_OK);
     assert_true(removed.scan.excess.total == 2 && servers.lists == 0 && removed.has_too_many_gaps);
     assert_int_equal(removed.known_seq, 2);
+}
+
+static void gaps_are_listed_again_only_if_there_are_new_ones(void **)
+{
+    assert_int_equal(compare(ORIGIN(LIMITS, STATE(7, 1, 10, "03", ",\"deleted\":[2,5,6]")), WHOLE),
+                     ST_OK);
+    assert_true(removed.scan.excess.total == 3 && servers.lists == 1);
+    assert_int_equal(compare(ORIGIN(LIMITS, STATE(9, 1, 12, "03", "")), WHOLE), ST_OK);
+    assert_true(removed.scan.excess.total == 3 && servers.lists == 0);
+    assert_int_equal(compare(ORIGIN(LIMITS, STATE(8, 3, 12, "04", "")), WHOLE), ST_OK);
+    assert_true(removed.scan.excess.total == 4 && servers.lists == 0);
+    assert_true(seq_set_has(&removed.scan.excess, 6) && !seq_set_has(&removed.scan.excess, 7));
+    assert_int_equal(
+        compare(ORIGIN(LIMITS, STATE(6, 3, 12, "04", ",\"deleted\":[5,6,8,12]")), WHOLE), ST_OK);
+    assert_true(removed.scan.excess.total == 5 && servers.lists == 1);
+    assert_int_equal(removed.last_held_seq, 11);
 }
 
 static void a_waiting_job_is_not_among_the_finished_ones(void **state)
@@ -139,6 +164,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_teardown(
             gaps_are_listed_only_if_the_counts_differ_and_they_are_not_too_many, end),
+        cmocka_unit_test_teardown(gaps_are_listed_again_only_if_there_are_new_ones, end),
         cmocka_unit_test_teardown(a_waiting_job_is_not_among_the_finished_ones, end),
         cmocka_unit_test_teardown(a_deleted_origin_has_removed_everything, end),
         cmocka_unit_test_teardown(an_origin_that_may_have_lost_messages_proves_nothing, end),

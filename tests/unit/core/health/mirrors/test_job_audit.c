@@ -24,7 +24,7 @@ static void answer_info(unsigned first_seq, unsigned gaps, const char *deleted)
     job_audit_note_info(&audit, audit.turn, &info, now_ns);
 }
 
-/* The first half of a round. */
+/* The first half of a round. The audit must ask for the gaps if, and only if, `deleted` has any. */
 static void show_queue(unsigned first_seq, unsigned gaps, const char *deleted)
 {
     audit.is_wanted = true;
@@ -96,7 +96,7 @@ static void a_postponed_job_that_leaves_is_taken_and_reported_once(void **state)
     job_audit_suspect(&audit, now_ns);
     assert_true(finds_taken(101, 2, "102,104"));
     job_audit_suspect(&audit, now_ns);
-    assert_false(finds_taken(101, 2, "102,104"));
+    assert_false(finds_taken(101, 2, ""));
 }
 
 static void an_acknowledgement_may_arrive_after_the_removal(void **state)
@@ -115,7 +115,7 @@ static void a_purge_between_releases_is_no_loss(void **state)
     (void)state;
     assert_false(finds_taken(5000, 1, "5001"));
     job_audit_suspect(&audit, now_ns);
-    assert_false(finds_taken(5000, 1, "5001"));
+    assert_false(finds_taken(5000, 1, ""));
 }
 
 static void the_list_shows_a_release_that_no_advisory_has_reported(void **state)
@@ -134,7 +134,7 @@ static void a_removal_that_shows_only_in_a_later_round_is_found(void **state)
 {
     (void)state;
     job_audit_suspect(&audit, now_ns);
-    assert_false(finds_taken(100, 1, "102"));
+    assert_false(finds_taken(100, 1, ""));
     assert_true(finds_taken(101, 1, "102"));
 }
 
@@ -142,7 +142,7 @@ static void a_slow_reply_does_not_end_the_suspicion(void **state)
 {
     (void)state;
     job_audit_suspect(&audit, now_ns);
-    show_queue(100, 1, "102");
+    show_queue(100, 1, "");
     now_ns += 60 * NS_PER_S;
     assert_false(show_workers(true));
     assert_true(finds_taken(101, 1, "102"));
@@ -151,9 +151,9 @@ static void a_slow_reply_does_not_end_the_suspicion(void **state)
 static void too_many_gaps_are_not_requested_and_prove_nothing(void **state)
 {
     (void)state;
-    assert_false(finds_taken(100, JOB_AUDIT_GAPS_MOST + 1, ""));
+    assert_false(finds_taken(100, 120000, ""));
     job_audit_suspect(&audit, now_ns);
-    assert_true(finds_taken(100, JOB_AUDIT_GAPS_MOST + 1, ""));
+    assert_true(finds_taken(100, 120000, ""));
 }
 
 static void the_first_round_is_a_baseline_only_if_it_has_begun_before_a_release(void **state)
