@@ -76,6 +76,7 @@ static const struct brief notes[] = {
     {"G66", "raises-limits", "declaring the old limits again removes the oldest messages"},
     {"G66", "restore-gap", "an application that declares a stream during the run can stop it"},
     {"G67", "copy", "listings briefly incomplete"},
+    {"G67", "watchers", "watchers can end, except those of nats.go and nats.py"},
     {"G67", "long-copy", "listings are incomplete during the copy; stop clean-up jobs"},
     {"G53", "awaited", "the run first waits up to 7 minutes for a server to join"},
 };

@@ -112,16 +112,17 @@ def killed(site):
 
 
 def with_nats_js(site):
-    """Heartbeats do not stop the retries of nats.js, so its bucket stays open."""
+    """Heartbeats do not stop the retries of nats.js, so its watcher may end. The bucket is closed all the same, and nats.go is held."""
     bucket = Watched(site, "MIXED", "go", "js")
     yield
     bucket.wait_until_counted()
     yield
     hold = Hold(site, "mirror.KV_MIXED")
     run = begin(site.machine(), bucket.stream, hold=hold)
-    check("the copy is open", not bucket.is_closed())
+    check("the copy is closed", bucket.is_closed())
     hold.release()
-    check("the run is DONE, and names the bucket", run.wait().code == DONE and "listings of KV_MIXED may lack" in run.text, run.text)
+    check("the run is DONE, and names the bucket", run.wait().code == DONE and "watchers of KV_MIXED may end" in run.text, run.text)
+    del bucket.watchers["MIXED-js"]
     bucket.write("afterwards")
     bucket.check_received()
 

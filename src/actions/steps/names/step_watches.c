@@ -1,7 +1,8 @@
 /*
  * step_watches.c - HOLD_WATCHES and RELEASE_WATCHES: a bucket's watchers wait while its copy is closed.
  *
- * Rules: the steps never fail. In any doubt about a watcher the copy stays open, and the step's text says why.
+ * Rules: the steps never fail. The copy is closed also if a watcher cannot be held, because a listing that lacks
+ *        keys does more harm than a watcher that ends with an error. The step's text then says why.
  *        All that a later process needs is in the consumers of the interim stream.
  * See:   include/farshore/core/formats/bucket_watch.h; core/plan/names/plan_watches.c
  */
@@ -104,27 +105,24 @@ static enum fs_status hold_all(struct step_ctx *ctx, uint64_t *held, struct err 
     if (known == 0 && !has_held) {
         return ST_OK;
     }
+    /* Fewer may be held than the observer had counted, because their clients have died with the region. */
     AUTO(strbuf_destroy) struct strbuf list = {0};
-    TRY(list_holding(ctx, &list, held, err));
-    return *held < known ? err_set(err, ST_NOT_FOUND,
-                                   "only %" PRIu64 " of its %" PRIu64 " watchers have reconnected",
-                                   *held, known)
-                         : ST_OK;
+    return list_holding(ctx, &list, held, err);
 }
 
 static enum fs_status execute_hold(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
     struct err why = {0};
     uint64_t held = 0;
-    bool closes = hold_all(ctx, &held, &why) == ST_OK;
-    if (closes) {
+    if (hold_all(ctx, &held, &why) == ST_OK) {
         (void)step_done(reply, "%" PRIu64 " watcher%s; listings of %.200s fail until it is copied",
                         held, held == 1 ? " waits" : "s wait", ctx->step->stream);
     } else {
-        (void)step_done(reply, "WARN: listings of %.120s may lack entries during its copy: %.300s",
+        (void)step_done(reply,
+                        "WARN: watchers of %.120s may end during its copy, so check them: %.300s",
                         ctx->step->stream, why.text);
     }
-    return step_keep(ctx, WATCH_CLOSES, closes ? "true" : "false", err);
+    return step_keep(ctx, WATCH_CLOSES, "true", err);
 }
 
 const struct step_ops step_ops_hold_watches = {.execute = execute_hold};

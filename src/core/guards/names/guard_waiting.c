@@ -46,23 +46,22 @@ static bool put_listings(const struct plan_stream *bucket, struct strbuf *text)
 {
     int64_t watchers = plan_recorded_watches(bucket);
     bool is_kv = stream_is_kv(bucket->origin);
-    if (watchers >= 0) {
-        strbuf_put(text, "listings and new watches fail");
+    if (watchers < 0) {
+        STRBUF_PUT(text, "listings miss ", is_kv ? "keys" : "objects",
+                   " without an error, and so do new watches",
+                   is_kv ? " and gets that are not direct (Kvm.open in nats.js); " : "; ");
+        return true;
     }
     if (watchers > 0) {
-        strbuf_put(text, " if the run can hold its ");
+        strbuf_put(text, "its ");
         phase_put_count(watchers, "watcher", text);
-        strbuf_put(text, " (nats.go or nats.py, and connected); otherwise ");
+        strbuf_put(text, " can end, unless of nats.go or nats.py; ");
+    } else if (plan_may_have_watchers(bucket)) {
+        strbuf_put(text, "its watchers can end, unless of nats.go or nats.py; ");
     }
-    if (watchers != 0) {
-        STRBUF_PUT(text, "listings miss ", is_kv ? "keys" : "objects",
-                   " without an error, and so do new watches");
-    }
-    strbuf_put(text, !is_kv ? "; "
-                     : watchers != 0
-                         ? " and gets that are not direct (Kvm.open in nats.js); "
-                         : ", and gets that are not direct (Kvm.open in nats.js) miss keys; ");
-    return watchers != 0;
+    STRBUF_PUT(text, "listings and new watches fail",
+               is_kv ? ", and gets that are not direct (Kvm.open in nats.js) miss keys; " : "; ");
+    return false;
 }
 
 static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
@@ -81,7 +80,10 @@ static void note_stream(struct guard_ctx *ctx, const struct copied *copied)
     strbuf_put(&text, "its copy delays ");
     estimate_put_waiting(copied->planned, times, true, &text);
     strbuf_put(&text, times->bridged_count > 0 ? ", consumers that another account imports" : "");
-    const char *kind = !may_be_open ? "waiting" : times->is_copy_long ? "long-copy" : "copy";
+    const char *kind = plan_may_have_watchers(copied->planned) ? "watchers" : "waiting";
+    if (may_be_open) {
+        kind = times->is_copy_long ? "long-copy" : "copy";
+    }
     FIND_REASON(ctx, kind, copied->planned->account, name, GUARD_GO, 0, text.text);
     guard_set_note(ctx);
     if (may_be_open) {
@@ -158,6 +160,7 @@ const struct guard guard_waiting = {
         "No bucket is copied under its name, and no other copy is long. Nothing is reported then.",
     .note = "The named clients wait for the estimated time, and a bucket's [listings "
             "fail](../guide/applications.md#listings-during-the-copy). They are incomplete instead "
-            "if its watchers cannot be held, which `check` shows above 5 s. Bridged consumers may "
+            "if the copy cannot be closed, which `check` shows above 5 s. Watchers that cannot be "
+            "held may end. Bridged consumers may "
             "get messages again.",
 };

@@ -1,17 +1,19 @@
 /*
  * plan_watches.c - steps that hold a bucket's watchers while its copy is closed.
  *
- * Rules: a watcher that the run cannot hold may be one whose client has not reconnected yet. So a copy is
- *        closed only if the observer has counted the watchers, and the run finds as many.
+ * Rules: a copy that can be closed always is. The observer's count of the watchers only says how long to
+ *        listen for them, and whom the plan must name.
  * See:   include/farshore/core/formats/bucket_watch.h; tests/unit/core/plan/names/test_plan_bridge.c
  */
 #include "plan_watches.h"
 
 #include "farshore/core/formats/bucket_watch.h"
 #include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/util/small_json.h"
 #include "farshore/core/views/view_readers.h"
 
-#define BRIEF_BYTES (1 << 20) /* a copy of this size is closed for a second or two */
+#define UNCOUNTED "watches_uncounted" /* in the record: no observer has counted the watchers */
+#define BRIEF_BYTES (1 << 20)         /* a copy of this size is closed for a second or two */
 
 /* The closed copy must still accept the bucket's own consumers, as they are. */
 static bool has_fitting_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream)
@@ -36,8 +38,9 @@ void plan_put_watches(struct plan_ctx *ctx, const struct plan_stream *stream, st
     }
     const struct readers_view readers =
         view_readers(ctx->model, ctx->plan->from, stream->account, stream->origin);
-    if (readers.is_known && has_fitting_consumers(ctx, stream)) {
-        json_uint(out, WATCH_COUNT, readers.ordered);
+    if (has_fitting_consumers(ctx, stream)) {
+        json_uint(out, WATCH_COUNT, readers.is_known ? readers.ordered : 0);
+        JSON_ADD(out, JSON_IF(!readers.is_known, JSON_BOOL(UNCOUNTED, true)));
     }
 }
 
@@ -46,6 +49,12 @@ int64_t plan_recorded_watches(const struct plan_stream *stream)
     int64_t count = -1;
     (void)json_get_i64(json_span_text(stream->record), WATCH_COUNT, &count);
     return count;
+}
+
+bool plan_may_have_watchers(const struct plan_stream *stream)
+{
+    return plan_recorded_watches(stream) > 0 ||
+           json_is_true(json_span_text(stream->record), UNCOUNTED);
 }
 
 /* CONSUMER.CREATE on the interim stream for each watcher that retries. */
@@ -66,7 +75,7 @@ void plan_hold_watches(struct plan_ctx *ctx, const struct plan_stream *stream)
     step->undo = "not needed: its consumers are deleted with the interim stream";
     step_add_number(ctx->plan, step, WATCH_COUNT, (uint64_t)count);
     step_add_flag(ctx->plan, step, WATCH_AWAITS,
-                  count > 0 || plan_recorded(stream, "bytes") > BRIEF_BYTES);
+                  plan_may_have_watchers(stream) || plan_recorded(stream, "bytes") > BRIEF_BYTES);
 }
 
 /* CONSUMER.CREATE on the new stream for each watcher that is held. */

@@ -12,6 +12,9 @@ void plan_put_watches(struct plan_ctx *ctx, const struct plan_stream *stream, st
 /* That number; -1 if the record has none. */
 int64_t plan_recorded_watches(const struct plan_stream *stream);
 
+/* Of a bucket whose copy is closed: does it have watchers, or is that unknown? */
+bool plan_may_have_watchers(const struct plan_stream *stream);
+
 /* Each adds its step only if the record has that number. */
 void plan_hold_watches(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_release_watches(struct plan_ctx *ctx, const struct plan_stream *stream);

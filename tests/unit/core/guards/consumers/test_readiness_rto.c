@@ -179,6 +179,9 @@ static void the_plan_names_the_time_of_incomplete_listings_and_check_a_long_one(
     (void)state;
     assert_null(find_note("copy"));
     add_bucket("KV_USERS", "KV_USERS_MIRROR", 30);
+    expect_note("watchers", "can end, unless of nats.go or nats.py; listings and new watches fail");
+    assert_null(find_note("copy"));
+    set_versions("2.14.9"); /* which cannot close the copy */
     expect_note("copy", "listings miss keys without an error, and so do new watches and gets");
     assert_null(strstr(judge("names")->remedy.text, "smaller"));
     stream("KV_USERS_MIRROR")->bytes = 10 * GB;

@@ -263,11 +263,12 @@ static void watchers_are_held_from_before_the_delete_until_after_the_swap(void *
     assert_false(mentions("hold-watches.KV_A", WATCH_AWAITS, "true"));
 }
 
-static void a_bucket_stays_open_without_a_count_of_its_watchers_and_on_old_servers(void **state)
+static void
+a_bucket_is_closed_also_without_a_count_of_its_watchers_but_not_on_old_servers(void **state)
 {
     put_bucket("2.15.3", -1);
     fail_over();
-    assert_true(has("erase.KV_A") && !has("hold-watches.KV_A") && !has("release-watches.KV_A"));
+    assert_true(has("erase.KV_A") && has("hold-watches.KV_A") && has("release-watches.KV_A"));
     end(state);
     put_bucket("2.12.15", 0);
     fail_over();
@@ -283,7 +284,7 @@ int main(void)
         TEST(a_quiet_mirror_comes_back_quiet_and_the_copy_needs_no_import),
         TEST(the_plan_knows_that_the_standby_syncs_each_write),
         TEST(watchers_are_held_from_before_the_delete_until_after_the_swap),
-        TEST(a_bucket_stays_open_without_a_count_of_its_watchers_and_on_old_servers),
+        TEST(a_bucket_is_closed_also_without_a_count_of_its_watchers_but_not_on_old_servers),
         TEST(a_small_stream_has_no_bridge),
         TEST(an_untested_server_has_no_bridge),
         TEST(a_consumer_that_could_skip_messages_waits),
