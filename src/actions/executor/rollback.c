@@ -1,5 +1,6 @@
 /*
- * rollback.c - restore the origin's subjects when a switchover stops partway through a stream.
+ * rollback.c - restore the origin's subjects when a switchover stops partway through a stream, or an
+ * evacuation cannot drain it.
  *
  * Why:   between the fence and the promotion, no stream accepts the writes. Both regions are up, so
  *        that outage need not last until the operator decides what to do.
@@ -11,7 +12,8 @@
  * Rules: the fence stays if its region is dead or the promotion succeeded after all. It also stays
  *        if the origin has no leader: the region may have just died, and a failover starts with
  *        that fence. Across JetStream domains no server refuses a second writer, so it also stays
- *        once the mirror may have stopped mirroring.
+ *        once the mirror may have stopped mirroring. An evacuation keeps it from the end of the drain on,
+ *        because its next steps end the mirroring and reserve the subjects.
  * See:   run_schedule.c; docs/variants/names-not-kept.md "When names are not kept"
  */
 #include <stdio.h>
@@ -36,10 +38,18 @@ static bool is_same_stream(const struct plan_step *a, const struct plan_step *b)
            strcmp(strchr(a->id, '.'), strchr(b->id, '.')) == 0;
 }
 
+/* Is it an evacuation's drain that has never finished, in this process or an earlier one? */
+static bool is_stalled_drain(struct executor *exec, size_t index)
+{
+    const struct step_ctx ctx = executor_step_ctx(exec, index);
+    return ctx.step->kind == DO_QUIESCE && step_has_planned(&ctx, PLAN_CATCH_UP) &&
+           step_value(&ctx, STEP_DRAINED) == NULL;
+}
+
 /* The fence step of a stream that is fenced but not promoted at step `stopped`; SIZE_MAX if the
  * lane has none. Only a fence with a drain counts, because a drain means that the origin's region
  * is up. */
-static size_t find_open_fence(const struct executor *exec, size_t stopped)
+static size_t find_open_fence(struct executor *exec, size_t stopped)
 {
     const struct run_options *options = exec->options;
     const struct run_node *nodes = exec->graph.nodes;
@@ -50,8 +60,8 @@ static size_t find_open_fence(const struct executor *exec, size_t stopped)
         if (step_kind_has(step->kind, STEP_FENCES) && i <= stopped) {
             fence = i;
             is_living = false;
-        } else if (step->kind == DO_DRAIN && fence != SIZE_MAX &&
-                   is_same_stream(step, &options->steps[fence])) {
+        } else if (fence != SIZE_MAX && is_same_stream(step, &options->steps[fence]) &&
+                   (step->kind == DO_DRAIN || (i == stopped && is_stalled_drain(exec, i)))) {
             is_living = true;
         } else if (step_kind_has(step->kind, STEP_OPENS_WRITES) && fence != SIZE_MAX &&
                    is_same_stream(step, &options->steps[fence])) {

@@ -35,6 +35,14 @@ static void sort(struct strbuf *entries)
     }
 }
 
+/* An origin whose fence was lifted again works, so no gate may set it aside. */
+static bool is_left_alone(const struct executor *exec, size_t index)
+{
+    enum run_rollback rollback = exec->lanes[exec->graph.nodes[index].lane].rollback;
+    return run_is_skipped(exec->options, index) || rollback == ROLLBACK_DONE ||
+           rollback == ROLLBACK_UNSURE;
+}
+
 /* The entries of the origins that the run deletes, or of the streams that it has moved. */
 static void list_own(const struct executor *exec, bool is_moved, struct strbuf *out)
 {
@@ -42,7 +50,7 @@ static void list_own(const struct executor *exec, bool is_moved, struct strbuf *
         const struct plan_step *step = &exec->options->steps[i];
         char region[STREAM_NAME_BYTES] = "";
         if (!is_moved && step_kind_has(step->kind, STEP_DELETES_ORIGIN) &&
-            !run_is_skipped(exec->options, i)) {
+            !is_left_alone(exec, i)) {
             (void)json_get_text(json_span_text(plan_step_value(step, "home")), "", region,
                                 sizeof(region));
         } else if (is_moved && step_kind_has(step->kind, STEP_MOVES_STREAM) &&

@@ -137,7 +137,8 @@ struct guard {
     GUARD(connection)                                                                              \
     GUARD(link)                                                                                    \
     GUARD(move_space)                                                                              \
-    GUARD(origin_quorum)
+    GUARD(origin_quorum)                                                                           \
+    GUARD(drain)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

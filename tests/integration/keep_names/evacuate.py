@@ -116,6 +116,25 @@ def killed(*programs):
         site.check_nothing_lost()
 
 
+def stalled_drain(*programs):
+    """The mirror of ORDERS stops storing just before the fence, when no guard can see it any more."""
+    with Sick(*programs, origins=PAIR) as site:
+        site.start_load()
+        machine, hold = site.machine(), Hold(site, "shed-leaders.ORDERS")
+        run = machine.begin("evacuate", waive=WAIVE, hold=hold)
+        mirror = site.info("ORDERS_MIRROR")["config"]
+        site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**mirror, "max_bytes": 1, "discard": "new"})
+        retry("a backlog", lambda: site.info("ORDERS")["state"]["last_seq"] > site.info("ORDERS_MIRROR")["state"]["last_seq"] + 5, 20)
+        hold.release()
+        check("the run stops, and lifts that fence", run.wait().code == STOPPED and "ORDERS accepts writes again" in run.text, run.text)
+        check("the other stream has moved", site.region_of("JOBS") == "west")
+        for _ in range(3):  # longer than the fence watchdog needs to repeat a fence
+            last_seq = site.info("ORDERS")["state"]["last_seq"]
+            site.pause(3)
+            check("ORDERS works in east", site.region_of("ORDERS") == "east" and site.info("ORDERS")["state"]["last_seq"] > last_seq)
+        site.check_one_writer()
+
+
 def way_home(*programs):
     with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
         site.start_load()
@@ -287,7 +306,7 @@ def clients_two_dead(*programs):
 
 
 if __name__ == "__main__":
-    chosen = parts.select([killed, way_home, planned_again, returning, unmirrored, dying, dying_erased, dying_jobs,
+    chosen = parts.select([killed, stalled_drain, way_home, planned_again, returning, unmirrored, dying, dying_erased, dying_jobs,
                            clients_drained, clients_two_dead])
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")

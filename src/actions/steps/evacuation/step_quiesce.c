@@ -42,14 +42,6 @@ static enum step_check check_dead(struct step_ctx *ctx)
     return STEP_CHECK_YES;
 }
 
-static enum step_check report_stall(struct step_ctx *ctx, const char *why)
-{
-    return step_report(ctx, STEP_CHECK_NO,
-                       "%.200s; WRITES TO %.100s ARE FAILING. Plan again to see and accept its "
-                       "loss, or run `farshore plan unfence`",
-                       why, ctx->step->stream);
-}
-
 static enum step_check check_drained(struct step_ctx *ctx, const struct origin_replicas *replicas,
                                      int64_t asked_ns)
 {
@@ -57,7 +49,7 @@ static enum step_check check_drained(struct step_ctx *ctx, const struct origin_r
     struct stream_state mirror = {0};
     struct err err = {0};
     if (!replicas->has_leader) {
-        return report_stall(ctx, "the origin has no leader to drain it");
+        return step_report(ctx, STEP_CHECK_NO, "the origin has no leader to drain it");
     }
     if (state->since_ns == 0 || state->last_seq != replicas->last_seq) {
         state->since_ns = clock_mono_ns();
@@ -72,9 +64,9 @@ static enum step_check check_drained(struct step_ctx *ctx, const struct origin_r
     if (replicas->leader_seq < replicas->last_seq ||
         step_has_copied(ctx, ctx->step->stream, mirror.last_seq, replicas->last_seq) !=
             STEP_CHECK_YES) {
-        step_note(ctx, "%.100s has only the messages up to %" PRIu64 " of %" PRIu64,
-                  ctx->step->expect, mirror.last_seq, replicas->last_seq);
-        return report_stall(ctx, ctx->text);
+        return step_report(ctx, STEP_CHECK_NO,
+                           "%.100s has only the messages up to %" PRIu64 " of %" PRIu64,
+                           ctx->step->expect, mirror.last_seq, replicas->last_seq);
     }
     if (asked_ns < state->since_ns + STILL_NS) {
         ctx->again_ns = state->since_ns + STILL_NS;

@@ -23,6 +23,7 @@
 #include "core/health/judge.h"
 #include "core/health/mirrors/origin_break.h"
 #include "core/health/mirrors/shortfall.h"
+#include "core/health/origin_quorum.h"
 #include "core/health/regions/death.h"
 #include "core/health/stream_alarms.h"
 #include "farshore/base/duration.h"
@@ -220,19 +221,50 @@ static void take_record(const struct shared_loss *shared, struct loss_view *out)
 }
 
 /*
+ * Since when most replicas of an origin have been silent, although its region responds; NEVER if they are
+ * not. The replica that is left goes on reporting old numbers, so only the leader's samples count.
+ */
+static int64_t find_cut_off(const struct model *model, const struct stream_row *origin)
+{
+    if (origin->region == ROW_NONE || !judge_answers(model, origin->region) ||
+        model->regions[origin->region].verdict == VERDICT_OK ||
+        !origin_quorum_of(model, origin).may_be_cut_off) {
+        return NEVER;
+    }
+    const struct history *history = &origin->history;
+    int64_t silent_ns = model->mono_ns - servers_silent_ns(model, origin->region);
+    return history->count > 0 ? wide_least(silent_ns, history->samples[history->count - 1].mono_ns)
+                              : silent_ns;
+}
+
+/* The time from which the estimate, or the shared record, lacks what the origin may still accept; NEVER if it accepts nothing. */
+static int64_t find_silence(const struct model *model, const struct stream_row *origin,
+                            const struct shared_loss *shared, int64_t taken_ns)
+{
+    if (shared != NULL) {
+        return death_is_unproven(model, shared->region)
+                   ? wide_add(model->regions[shared->region].outage.died_mono_ns,
+                              model->interval_ns)
+                   : NEVER;
+    }
+    return death_is_unproven(model, origin->region) ? end_of_life(model, origin, taken_ns)
+                                                    : find_cut_off(model, origin);
+}
+
+/*
  * A region that has lost its network goes on accepting writes, and is as silent as one that has lost its
- * power. Add its writes from the end of the estimate, or of the shared record, until now.
+ * power. So does a quorum of one stream's replicas. Add those writes until now.
  */
 static void add_silence(const struct model *model, const struct stream_row *origin,
                         const struct shared_loss *shared, int64_t taken_ns, struct loss_view *out)
 {
-    uint32_t region = shared != NULL ? shared->region : origin->region;
-    if (!out->is_known || origin->traits.is_sealed || !death_is_unproven(model, region)) {
+    if (!out->is_known || origin->traits.is_sealed) {
         return;
     }
-    int64_t end_ns = shared != NULL
-                         ? wide_add(model->regions[region].outage.died_mono_ns, model->interval_ns)
-                         : end_of_life(model, origin, taken_ns);
+    int64_t end_ns = find_silence(model, origin, shared, taken_ns);
+    if (end_ns == NEVER) {
+        return;
+    }
     out->may_grow_per_s = peak_of(model, origin, shared);
     out->in_silence = wide_scale(out->may_grow_per_s, wide_minus(model->mono_ns, end_ns), NS_PER_S);
     out->high = wide_add(out->high, out->in_silence);

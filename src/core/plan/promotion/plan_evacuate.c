@@ -4,8 +4,9 @@
  * How:   the failover's steps, with three more. SHED_LEADERS precedes each fence. QUIESCE follows
  *        it, and replaces the proof of death.
  *        END_PULLS precedes each delete, because the origin's clients are still connected.
- * Rules: an origin that works is drained, and loses nothing. A drain that stalls leaves it fenced,
- *        by which the next plan knows to state its loss instead.
+ * Rules: an origin that works is drained, and loses nothing. If its mirror has stalled, the plan states
+ *        the loss instead, and G76 stops it. So does the plan after a drain that has left the origin
+ *        fenced, but without a STOP, because that stream no longer works.
  * See:   plan_promote.c; docs/guide/evacuate.md; tests/unit/core/plan/promotion/test_plan_evacuate.c
  */
 #include "plan_evacuate.h"
@@ -15,9 +16,12 @@
 #include "core/health/origin_quorum.h"
 #include "core/plan/mirrors/plan_leader.h"
 #include "core/util/store.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/formats/carry.h"
 #include "farshore/core/views/view_watchers.h"
+
+constexpr int64_t NO_CONTACT_NS = 10 * NS_PER_S; /* a mirror reconnects sooner after an election */
 
 static bool evacuates(const struct plan_ctx *ctx)
 {
@@ -47,6 +51,28 @@ bool plan_origin_works(const struct plan_ctx *ctx, const struct stream_row *orig
     return is_living(ctx) && origin_quorum_of(ctx->model, origin).works;
 }
 
+static bool has_lost_contact(const struct model *model, const struct stream_row *mirror)
+{
+    if (mirror->mirror == ROW_NONE) {
+        return false;
+    }
+    const struct mirror_row *row = &model->mirrors[mirror->mirror];
+    return (row->state == MIRROR_STALLED || row->state == MIRROR_ASLEEP) &&
+           (row->contact_mono_ns == NEVER ||
+            model_age(model, row->contact_mono_ns) > NO_CONTACT_NS);
+}
+
+bool plan_cannot_drain(const struct model *model, const struct plan_stream *stream)
+{
+    const struct stream_row *origin = plan_origin_of(model, stream);
+    const struct stream_row *mirror = plan_mirror_of(model, stream);
+    if (origin == NULL || mirror == NULL || stream->is_promoted || plan_promotes_orphan(stream)) {
+        return false;
+    }
+    bool is_working = !origin->is_parked && origin_quorum_of(model, origin).works;
+    return is_working && mirror->last_seq < origin->last_seq && has_lost_contact(model, mirror);
+}
+
 void plan_take_drain(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     const struct stream_row *origin = plan_origin_of(ctx->model, stream);
@@ -55,7 +81,8 @@ void plan_take_drain(struct plan_ctx *ctx, struct plan_stream *stream)
         !plan_origin_works(ctx, origin)) {
         return;
     }
-    bool has_stalled = origin->is_parked && mirror->last_seq < origin->last_seq;
+    bool has_stalled = (origin->is_parked && mirror->last_seq < origin->last_seq) ||
+                       plan_cannot_drain(ctx->model, stream);
     stream->naming.is_drained = stream->is_promoted || !has_stalled;
     /* A drain does not bring what the mirror has skipped. */
     if (stream->naming.is_drained && stream->holes <= 0) {

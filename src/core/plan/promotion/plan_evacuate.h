@@ -12,6 +12,9 @@ bool plan_leaves_living(const struct plan *plan, const struct model *model, uint
 /* True if the plan leaves a living region, in which this origin still has a quorum. */
 bool plan_origin_works(const struct plan_ctx *ctx, const struct stream_row *origin);
 
+/* Does the origin accept writes, while its mirror is behind and gets none of them? */
+bool plan_cannot_drain(const struct model *model, const struct plan_stream *stream);
+
 /* Set naming.is_drained and the loss that follows from it. */
 void plan_take_drain(struct plan_ctx *ctx, struct plan_stream *stream);
 

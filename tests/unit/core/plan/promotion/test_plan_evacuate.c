@@ -6,6 +6,7 @@
 #include <string.h>
 
 #include "core/health/origin_quorum.h"
+#include "core/plan/plan_impl.h"
 #include "farshore/base/text.h"
 #include "farshore/core/guards/guard.h"
 #include "support/core/plan_world.h"
@@ -249,6 +250,44 @@ static void the_plan_after_a_stalled_drain_states_only_that_loss(void **state)
     assert_int_equal(plan->streams[1].loss.high, 0);
 }
 
+static void a_working_origin_whose_mirror_has_stalled_is_a_stop_with_its_loss(void **state)
+{
+    (void)state;
+    struct event stalled = world_mirror("APP", "AGENTESE_MIRROR", "AGENTESE", 30 * NS_PER_S);
+    make(VERB_EVACUATE);
+    expect("G76", GUARD_GO, "caught up or advancing");
+    pass(40);
+    world_post(&world, &stalled);
+    guard_report_end(&report); /* the earlier plan meets it before its fence */
+    guard_evaluate(world.model, &facts, plan, plan_find_step(plan, "fence.AGENTESE"), alloc_heap(),
+                   &report);
+    expect("G76", GUARD_STOP, "so it is not fenced");
+    make(VERB_EVACUATE);
+    expect("G76:AGENTESE", GUARD_STOP, "has lost contact");
+    assert_true(finding("G76:AGENTESE")->is_waivable);
+    assert_true(has_step("quiesce.AGENTESE") && has_step("drain-origin.EVENTS"));
+    assert_true(plan->streams[0].loss.high >= 10);
+}
+
+/* The world writes 10 messages a second. The third replica keeps reporting what it had at the cut. */
+static void the_loss_of_a_silent_quorum_grows_while_its_region_responds(void **state)
+{
+    (void)state;
+    struct event replica = world_stream("APP", "AGENTESE", 2, 5000);
+    replica.u.stream.is_leader = false;
+    replica.u.stream.raft = "unknown:rg1-n3 unknown:? unknown:?";
+    make(VERB_EVACUATE);
+    replica.u.stream.last_seq = plan_origin_of(world.model, &plan->streams[0])->last_seq;
+    world.is_alive[0] = world.is_alive[1] = false;
+    for (unsigned i = 0; i < 90; i++) {
+        plan_world_second();
+        world_post(&world, &replica);
+    }
+    make(VERB_EVACUATE);
+    assert_in_range(plan->streams[0].loss.high, 900, 1000);
+    assert_true(plan->streams[0].loss.may_grow_per_s > 0);
+}
+
 #define QUEUE(limits)                                                                              \
     "{\"name\":\"LOCAL\",\"subjects\":[\"local\"],\"retention\":\"workqueue\"," limits             \
     "\"num_replicas\":3}"
@@ -343,6 +382,8 @@ int main(void)
         TEST(replicas_that_only_farshore_reaches_stop_the_run),
         TEST(the_loss_is_unrecoverable_without_the_living_servers_watcher),
         TEST(the_plan_after_a_stalled_drain_states_only_that_loss),
+        TEST(a_working_origin_whose_mirror_has_stalled_is_a_stop_with_its_loss),
+        TEST(the_loss_of_a_silent_quorum_grows_while_its_region_responds),
         TEST(a_stream_without_a_mirror_stays_and_is_no_loss),
         TEST(a_small_queue_without_a_quorum_is_created_empty_after_the_hold),
         TEST(another_stream_without_a_quorum_is_created_empty_on_request),
