@@ -95,6 +95,8 @@ static int write_config(const struct discovery *found, const struct options *opt
     struct config config;
     TEXT_BUF(yaml);
     discovery_put_yaml(found, &yaml);
+    strbuf_put_char(&yaml, '\n');
+    discovery_put_name(found, &yaml);
     enum fs_status status = discovery_parse(&yaml, &config);
     if (status == ST_OK && args->kube.contexts.count > 0) {
         status = discovery_kube_run(&args->kube, &config, &yaml, kube_report, &err);

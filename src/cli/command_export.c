@@ -317,6 +317,6 @@ const struct command cmd_export = {
                "  0  the export was written; a truncated last frame does not count as damage\n"
                "  1  it was written, but events are missing or the hash chain is broken\n"
                "  3  the file is not a recording, cannot be read, or lacks the incident\n",
-    .options = {&force_options, &own_options},
+    .options = {&force_options, &own_options, &deployment_options},
     .run = run_export,
 };

@@ -40,8 +40,9 @@ static bool read_file(struct incident_list *list, const char *path, int64_t sinc
     return status == ST_OK || status == ST_AGAIN;
 }
 
-static int read_folder(struct incident_list *list, const char *folder, int64_t since_ns)
+static int read_folder(struct incident_list *list, struct recording_scope *scope, int64_t since_ns)
 {
+    const char *folder = scope->folder;
     char path[FILE_PATH_BYTES];
     size_t files = 0, unread = 0;
     DIR *rows = opendir(folder);
@@ -51,7 +52,7 @@ static int read_folder(struct incident_list *list, const char *folder, int64_t s
     for (const struct dirent *row = NULL; rows != NULL && (row = readdir(rows)) != NULL;) {
         if (is_recording_name(row->d_name)) {
             bool is_read = path_join(path, sizeof(path), folder, row->d_name, NULL) == ST_OK &&
-                           read_file(list, path, since_ns);
+                           (!recording_is_in_scope(scope, path) || read_file(list, path, since_ns));
             files++;
             unread += is_read ? 0 : 1;
         }
@@ -59,6 +60,7 @@ static int read_folder(struct incident_list *list, const char *folder, int64_t s
     if (rows != NULL) {
         closedir(rows);
     }
+    recording_report_others(scope);
     if (files == unread) {
         return command_fail(EXIT_NO_RECORDING, "%s: no recording found", folder);
     }
@@ -67,11 +69,11 @@ static int read_folder(struct incident_list *list, const char *folder, int64_t s
 
 static int read_list(const struct options *options, int64_t since_ns, struct incident_list *list)
 {
-    char folder[FILE_PATH_BYTES];
+    struct recording_scope scope;
     const char *named = options->operand_count > 0 ? options->operands[0] : NULL;
-    int code = recording_choose_folder(options, named, folder, sizeof(folder));
-    if (code == 0 && folder[0] != '\0') {
-        code = read_folder(list, folder, since_ns);
+    int code = recording_choose_scope(options, named, &scope);
+    if (code == 0 && scope.folder[0] != '\0') {
+        code = read_folder(list, &scope, since_ns);
     } else if (code == 0 && !read_file(list, named, since_ns)) {
         code = EXIT_NO_RECORDING;
     }
@@ -127,10 +129,10 @@ const struct command cmd_incidents = {
     .summary = "list the incidents of the recordings",
     .details = "Lists each outage and each lasting problem once, the oldest first. Pass its start\n"
                "to `replay --incident` or `export --incident`. Without a FILE or FOLDER, it reads\n"
-               "this machine's recordings. Exit codes:\n"
+               "this machine's recordings of the configured deployment. Exit codes:\n"
                "  0  the list is complete, even if it is empty\n"
                "  1  some recordings could not be read\n"
                "  3  no recording could be read\n",
-    .options = {&own_options},
+    .options = {&own_options, &deployment_options},
     .run = run_incidents,
 };

@@ -28,6 +28,7 @@
 #include "farshore/failover/plan_request.h"
 #include "farshore/failover/plan_tails.h"
 #include "farshore/failover/plan_wait.h"
+#include "farshore/failover/saved_risks.h"
 #include "farshore/net/nats_lib.h"
 #include "farshore/report/plan_out.h"
 #include "farshore/session/session.h"
@@ -102,6 +103,7 @@ static int print(const struct plan_command *cmd, const struct plan *plan,
         const struct plan_args *args = cmd->options->own; /* NULL for `run --export` */
         plan_text(plan, report, args != NULL && args->verbose, &out);
     }
+    saved_risks_write(plan, report, GUARD_STOP);
     if (!out.has_failed) {
         (void)fwrite(out.text, 1, out.length, stdout); /* main() reports a write error */
     }

@@ -111,6 +111,6 @@ const struct command cmd_replay = {
         "recording. It prefers a console's or an observer's to a wallboard's or a run's of the "
         "same time.\n"
         "Without a terminal, or with --plain, it prints one line for each change.\n",
-    .options = {&own_options},
+    .options = {&own_options, &deployment_options},
     .run = run_replay,
 };

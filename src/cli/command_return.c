@@ -269,7 +269,7 @@ static int check_options(const struct options *options)
 {
     const char *const given[] = {options->to,           options->recipe,  options->resume,
                                  options->assert_death, options->confirm, options->hash,
-                                 options->reason};
+                                 options->planned_on,   options->reason};
     bool is_any = options->waive.count + options->stream_names.count + options->skip.count > 0 ||
                   options->reread;
     for (size_t i = 0; i < ARRAY_COUNT(given); i++) {

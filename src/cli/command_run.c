@@ -431,11 +431,13 @@ static int check_resume(const struct options *options)
                                            "--without-workloads",
                                            NULL};
     bool is_any = options->confirm != NULL || options->hash != NULL ||
+                  options->planned_on != NULL ||
                   option_first_given(plan_options.table, options, planning) != NULL;
     return options->operand_count > 0 ? usage_error("--resume RUN takes no verb")
            : is_any
                ? usage_error("--resume RUN continues the run as it was confirmed, and takes no "
-                             "--confirm, --hash, --from, --to, --streams, --except, --recipe, "
+                             "--confirm, --hash, --planned-on, --from, --to, --streams, --except, "
+                             "--recipe, "
                              "--mirror, --create-empty, --backup, --import, --stream-config, "
                              "--unknown-floors, --remove-server, "
                              "--without-workloads, --keep-names or "
@@ -515,6 +517,8 @@ static const struct option_spec run_table[] = {
      SHARED(confirm)},
     {"--reason", "TEXT", "the reason, which is written to the journal", SHARED(reason)},
     {"--hash", "H", "run only the plan with this hash", SHARED(hash)},
+    {"--planned-on", "IDS", "run only if one of these servers is here; `farshore plan` prints them",
+     SHARED(planned_on)},
     {"--parallel", "N", "work on up to N streams at a time (default 64); 1 runs the steps in order",
      SHARED(parallel), .range = &parallel_range},
     {"--export", "FILE", "write the missing messages to a new FILE as JSON lines, and send nothing",

@@ -90,7 +90,7 @@ int command_fail(int code, const char *format, ...) __attribute__((format(printf
 
 /* Groups that several commands take. */
 extern const struct option_group global_options, record_options, report_options, discovery_options,
-    force_options;
+    force_options, deployment_options;
 
 struct command_line {
     const struct command *command; /* NULL if options.command is unknown */
@@ -165,9 +165,20 @@ int check_recording(const struct options *options);
 int recording_choose(const struct options *options, const char *named, char *path,
                      size_t path_bytes, bool *is_newest);
 
-/* The folder that `named` is, or without it that of the recordings; "" if it is a file. Returns the exit code. */
-int recording_choose_folder(const struct options *options, const char *named, char *folder,
-                            size_t folder_bytes);
+/* The recordings among which a command chooses. */
+struct recording_scope {
+    char folder[4096];    /* "" if the operand is a file */
+    char deployment[256]; /* only this one's count; "" all do */
+    size_t others;        /* how many were left out so far */
+};
+
+/* The folder that `named` is, or without it the configured deployment's recordings. Returns the exit code. */
+int recording_choose_scope(const struct options *options, const char *named,
+                           struct recording_scope *out);
+bool recording_is_in_scope(struct recording_scope *scope, const char *path);
+
+/* Say on standard error that recordings were left out, if any were. */
+void recording_report_others(const struct recording_scope *scope);
 
 /* ---- command_incidents.c ---- */
 

@@ -5,6 +5,7 @@
  *        written as quoted strings, and names in comments too, so that they cannot end a line.
  * See:   docs/reference/configuration.md; tests/unit/discovery/test_discovery.c
  */
+#include <ctype.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -12,6 +13,7 @@
 #include "farshore/base/text.h"
 #include "farshore/config/config.h"
 #include "farshore/config/config_edit.h"
+#include "farshore/config/config_schema.h"
 #include "farshore/discovery/discovery.h"
 
 /* A JSON string is a double-quoted YAML scalar, but for the characters that only YAML restricts. */
@@ -290,12 +292,52 @@ static void put_rest(struct strbuf *out)
                "#        targets: {rg1: [192.0.2.10], rg2: [198.51.100.10]}}\n");
 }
 
+/* The length of what the contexts' names begin with, such as "prod" of "prod-sys" and "prod-app". */
+static size_t find_common_start(const struct discovery *found, const char **first)
+{
+    size_t length = 0;
+    *first = NULL;
+    for (size_t i = 0; i < found->login_count; i++) {
+        const char *name = found->logins[i].source.context;
+        if (name != NULL && *first == NULL) {
+            *first = name;
+            length = strlen(name);
+        }
+        while (name != NULL && length > 0 &&
+               (strncmp(name, *first, length) != 0 || isalnum((unsigned char)name[length]) ||
+                isalnum((unsigned char)(*first)[length]))) {
+            length--;
+        }
+    }
+    return length;
+}
+
+void discovery_put_name(const struct discovery *found, struct strbuf *out)
+{
+    const char *context = NULL;
+    size_t length = find_common_start(found, &context);
+    TEXT_BUF(name);
+    strbuf_put_bytes(&name, length > 0 ? context : "", length);
+    if (name.length == 0 || text_equal(name.text, "sys")) {
+        strbuf_reset(&name);
+        for (const struct discovery_region *region = discovery_next_region(found, NULL);
+             region != NULL; region = discovery_next_region(found, region)) {
+            STRBUF_PUT(&name, name.length > 0 ? "-" : "", region->name);
+        }
+    }
+    bool is_valid =
+        name.length > 0 && config_value_problem(KIND_TEXT, name.text, name.length) == NULL;
+    strbuf_put(out, "name: ");
+    discovery_put_quoted(out, is_valid ? name.text : "nats");
+    strbuf_put(
+        out, "  # on the screens and in each confirmation phrase; give each deployment its own\n");
+}
+
 void discovery_put_yaml(const struct discovery *found, struct strbuf *out)
 {
     strbuf_put(out, "# farshore's configuration. `farshore config check` checks it, and\n"
                     "# `farshore config --help` explains every key.\n"
                     "version: 1\n"
-                    "# name: prod/payments  # what the screens call this deployment\n"
                     "interval: 1s  # how often the servers are polled\n");
     if (found->has_no_system_account) {
         strbuf_put(out, "no_system_account: true  # servers and links are not available\n");

@@ -91,11 +91,13 @@ static double time_form(const struct sized_world *sized, const struct plan_reque
     job.facts = sized->facts;
     job.progress = &progress;
     strbuf_init(&job.reasons, alloc_heap());
+    strbuf_init(&job.risks, alloc_heap());
     double begun_ms = cpu_ms();
     plan_job_run(&job);
     double took_ms = cpu_ms() - begun_ms;
     plan_destroy(job.plan);
     strbuf_destroy(&job.reasons);
+    strbuf_destroy(&job.risks);
     return took_ms;
 }
 

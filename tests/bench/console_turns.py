@@ -101,12 +101,12 @@ def fail_over(console: Console, row: Row) -> None:
     console.type("benchmark")
     with console.phase("with the form open"):
         console.press("Enter")
-        if ("delete-origins" in console.wait(r"Type +failover rg2 [^│]*", 60)[0]) != row.keeps_names:
+        if ("delete-origins" in console.wait(r"Type +failover (?:lab )?rg2 [^│]*", 60)[0]) != row.keeps_names:
             console.press("C-n")
         console.watch(10)
         console.press("C-g", "C-r", "C-r")
         console.watch(5)
-        console.type(console.wait(rf"Type +(failover rg2 {row.streams}\b[^│]*)", 60)[1].strip())
+        console.type(console.wait(rf"Type +(failover (?:lab )?rg2 {row.streams}\b[^│]*)", 60)[1].strip())
         console.wait("TAB, then ENTER", 60)
     with console.phase("during the run"):
         console.press("Tab", "Enter")

@@ -123,7 +123,7 @@ class Bench:
         """The moments are those of its journal. Who was refused on a busy machine begins again."""
         for _ in range(5):
             begun = time.time()
-            code, last = Run(self.scene, "flip", name, "--to", "rg1", "--confirm", "flip rg1 1", may_repeat=False).end()
+            code, last = Run(self.scene, "flip", name, "--to", "rg1", "--confirm", "flip lab rg1 1", may_repeat=False).end()
             if code == 0:
                 lines = self.scene.journal(last["run"])
                 return [begun] + [next(datetime.datetime.fromisoformat(line["at"]).timestamp()

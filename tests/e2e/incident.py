@@ -147,7 +147,7 @@ class Incident(unittest.TestCase):
     def start(self, verb):
         """Confirm the open form with its phrase, which accepts no risk in a prepared deployment."""
         console = self.console
-        phrase = console.read_phrase(rf"{verb} rg\d ")
+        phrase = console.read_phrase(rf"{verb} lab rg\d ")
         self.assertNotRegex(phrase, " (waive|accept) ", console.text())
         console.submit(phrase)
         console.press("Tab", "Enter")

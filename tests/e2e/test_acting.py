@@ -30,7 +30,7 @@ SERVER = server_path()
 KEY_S = 0.07  # between two keys of a person
 WILD_KEYS = 10000
 READY = rb"type the phrase first"
-TYPE = rb"Type (failover rg2 \d(?: [a-zA-Z0-9,:-]+)*)"
+TYPE = rb"Type (failover lab rg2 \d(?: [a-zA-Z0-9,:-]+)*)"
 CHANGES = ("CREATE", "UPDATE", "DELETE", "RESTORE", "PURGE", "SNAPSHOT", "REMOVE", "STEPDOWN", "RESCUE")
 
 

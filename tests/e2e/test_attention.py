@@ -92,7 +92,7 @@ class Attention(incident.Incident):
 
     def begin(self, verb):
         """Confirms the open form, and hides the run's, so that the headline is visible."""
-        self.console.submit(self.console.read_phrase(rf"{verb} rg\d "))
+        self.console.submit(self.console.read_phrase(rf"{verb} lab rg\d "))
         self.console.press("Tab", "Enter")
         self.console.wait(rf"(?i:{verb}).* (RUNNING|DONE)", 60)
         self.console.press("Escape")

@@ -32,7 +32,7 @@ struct options {
 
     /* of several commands */
     const char *record;
-    bool no_record, json, prometheus, force;
+    bool no_record, all_deployments, json, prometheus, force;
     int64_t for_ns;
 
     /* discovery */
@@ -50,7 +50,7 @@ struct options {
     bool append_conflicts, skip_finished, keep_removed;
 
     /* run and keep */
-    const char *confirm, *reason, *hash, *resume, *export_file;
+    const char *confirm, *reason, *hash, *planned_on, *resume, *export_file;
     struct option_list skip, run_again, take_as_done;
     struct option_number parallel, parallel_moves;
     bool reread, abort, detach;

@@ -94,6 +94,9 @@ void discovery_take_limits(struct discovery_login *login, struct json_span info)
 /* Append the configuration (discovery_yaml.c). Without any region it is a template. */
 void discovery_put_yaml(const struct discovery *found, struct strbuf *out);
 
+/* Append the key `name`: what the contexts' names have in common, or else the regions' names. */
+void discovery_put_name(const struct discovery *found, struct strbuf *out);
+
 /* Append any text as a double-quoted YAML scalar. */
 void discovery_put_quoted(struct strbuf *out, const char *text);
 

@@ -82,6 +82,7 @@ struct live_run_order {
     /* The waived findings that the form showed (guard_accepted_print()). If NULL, waivers cover the
      * findings of the plan that the run builds. */
     const char *shown;
+    const char *shown_risks;              /* short_phrase_put_risks() of that form, or NULL */
     const struct live_run_canary *canary; /* NULL: an ordinary run */
     bool is_early;                        /* the run only connects, until live_run_proceed() */
     struct live_run_hooks hooks;

@@ -226,6 +226,8 @@ enum fs_status forms_open(struct forms **out, const struct forms_host *host, str
     forms->host = *host;
     strbuf_init(&forms->reasons, alloc_heap());
     strbuf_init(&forms->planning.job.reasons, alloc_heap());
+    strbuf_init(&forms->risks, alloc_heap());
+    strbuf_init(&forms->planning.job.risks, alloc_heap());
     forms->arming.cancel_fd = -1;
     forms->unfinished.is_wanted = true;
     forms_watch(forms);
@@ -244,6 +246,7 @@ void forms_close(struct forms *forms)
         approval_form_finish(forms);
         arm_finish(forms);
         strbuf_destroy(&forms->reasons);
+        strbuf_destroy(&forms->risks);
         free(forms);
     }
 }

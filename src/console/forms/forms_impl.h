@@ -66,6 +66,7 @@ struct console_run {
     char reason[ARM_REASON_BYTES], sentence[FORM_TEXT_BYTES], hash[PLAN_HASH_BYTES];
     char waived[OPTIONS_LIST][GUARD_ID_BYTES];
     char *reasons;    /* the waived findings that the form showed; NULL if resumed */
+    char *risks;      /* and their short_phrase_put_risks() */
     bool is_reported; /* the first step has begun, so the model has the run */
     bool is_stopping;
     bool is_left;            /* the screen was closed, and the run continues */
@@ -218,6 +219,7 @@ struct forms {
     char waived[OPTIONS_LIST][GUARD_ID_BYTES]; /* the ids that were typed after "waive" */
     size_t waiver_count;
     struct strbuf reasons; /* the findings that the phrase accepts, as shown */
+    struct strbuf risks;   /* their short_phrase_put_risks() */
     struct console_run current;
     struct journal_job journal_job;
     struct unfinished unfinished;

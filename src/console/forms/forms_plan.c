@@ -114,6 +114,7 @@ static void take_request(struct forms *forms)
     ask_words(&forms->ask, verb, session_model(forms->host.session), forms->planning.words);
     request->keeps_names = forms->planning.keeps_names;
     request->is_without_dns = request->is_without_workloads = forms->planning.is_only_nats;
+    request->deployment = config->has_name ? config->name : NULL;
     request->priority = plan_priority_of(config);
     request->accept = config_accept_list(config);
     request->self_fence_ns = self_fence_lease_ns(config->gate.self_fence_ns, config->regions.count);
@@ -251,12 +252,14 @@ static void take_pages(struct forms *forms)
 {
     struct planning *planning = &forms->planning;
     struct plan_job *job = &planning->job;
-    const struct strbuf spare = forms->reasons;
+    const struct strbuf spare = forms->reasons, spare_risks = forms->risks;
 
     memcpy(planning->pages, job->pages, sizeof(planning->pages));
     memcpy(forms->hash, job->hash, sizeof(forms->hash));
     forms->reasons = job->reasons;
     job->reasons = spare;
+    forms->risks = job->risks;
+    job->risks = spare_risks;
     free(planning->offered);
     planning->offered = job->offered;
     job->offered = NULL;
@@ -327,4 +330,5 @@ void planning_finish(struct forms *forms)
     free(forms->planning.job.offered);
     free(forms->planning.offered);
     strbuf_destroy(&forms->planning.job.reasons);
+    strbuf_destroy(&forms->planning.job.risks);
 }

@@ -198,6 +198,8 @@ static void clear_run(struct console_run *current)
     journal_state_free(current->logged);
     free(current->reasons);
     current->reasons = NULL;
+    free(current->risks);
+    current->risks = NULL;
     current->logged = NULL;
     current->live = NULL;
     current->is_stopping = false;
@@ -249,6 +251,7 @@ void run_begin(struct forms *forms)
         .asked = &current->ask.asked,
         .logged = current->logged,
         .shown = current->reasons,
+        .shown_risks = current->risks,
         .hooks = {.context = forms, .on_progress = on_progress, .ended = on_ended}};
 
     current->is_reported = current->is_explained = current->lists_steps = false;
@@ -268,6 +271,7 @@ void run_confirmed(struct forms *forms, const char *sentence)
     struct console_run *current = &forms->current;
 
     current->reasons = strdup(forms->reasons.text);
+    current->risks = strdup(forms->risks.text); /* without them, only the same phrase counts */
     if (current->reasons == NULL) {
         forms_dismiss(forms, SEV_WARN, "out of memory for the run; nothing was sent");
         return;
@@ -278,6 +282,7 @@ void run_confirmed(struct forms *forms, const char *sentence)
     current->ask.asked.request.keeps_names = forms->ask.asked.request.keeps_names;
     current->ask.asked.request.is_without_dns = forms->ask.asked.request.is_without_dns;
     current->ask.asked.request.is_without_workloads = forms->ask.asked.request.is_without_workloads;
+    current->ask.asked.request.deployment = forms->ask.asked.request.deployment;
     current->ask.asked.request.priority = forms->ask.asked.request.priority;
     current->ask.asked.request.accept = forms->ask.asked.request.accept;
     current->ask.asked.request.self_fence_ns = forms->ask.asked.request.self_fence_ns;

@@ -412,6 +412,11 @@ static void set_title(const struct plan *plan, struct ui_form *out)
         plan_direction(plan, &direction);
         (void)snprintf(rest, room, " %.70s%s", direction.text, streams);
     }
+    if (plan->deployment != NULL) {
+        size_t used = strlen(out->title);
+        (void)snprintf(out->title + used, sizeof(out->title) - used, "  deployment %s",
+                       plan->deployment);
+    }
 }
 
 /* Lock the form and say why. For a waivable STOP, show a command that waives all such STOPs. */

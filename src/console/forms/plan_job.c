@@ -43,8 +43,10 @@ static void make_form(struct plan_job *job)
     TEXT_BUF(phrase);
     guard_evaluate(job->model, &job->facts, job->plan, GUARD_ALL, alloc_heap(), &report);
     short_phrase(job->plan, &report, GUARD_WARN, &phrase);
-    short_phrase_confirm(job->plan, &report, phrase.text);
+    short_phrase_confirm(job->plan, &report, phrase.text, NULL);
     remember_reasons(job, &report);
+    strbuf_reset(&job->risks);
+    short_phrase_put_risks(job->plan, &report, GUARD_WARN, &job->risks);
     guard_find_offer(job->model, &job->facts, &job->request, job->plan, &report);
     free(job->offered);
     job->offered = report.offer.except != NULL ? strdup(report.offer.except) : NULL;

@@ -25,11 +25,12 @@ struct plan_job {
     const char *counted_hash;
     const struct tail_progress *progress; /* of a count that is under way */
 
-    /* The results. The caller frees `plan` and `offered`, and initialises and destroys `reasons`. */
+    /* The results. The caller frees `plan` and `offered`, and initialises and destroys the buffers. */
     struct plan *plan; /* NULL if out of memory */
     char *offered;     /* guard_offer.except, or NULL */
     char hash[PLAN_HASH_BYTES];
     struct strbuf reasons; /* the findings that the phrase accepts, as shown */
+    struct strbuf risks;   /* their short_phrase_put_risks() */
     struct ui_form pages[PLAN_PAGES];
 };
 

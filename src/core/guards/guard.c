@@ -415,7 +415,7 @@ static void evaluate(const struct model *model, const struct plan_facts *facts,
     apply_waivers(plan, facts, out);
     guard_find_worst(out);
     if (step == GUARD_ALL) {
-        short_phrase_confirm(plan, out, facts->typed);
+        short_phrase_confirm(plan, out, facts->typed, facts->earlier_risks);
     }
 }
 

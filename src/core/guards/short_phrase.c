@@ -9,6 +9,7 @@
  */
 #include "farshore/core/guards/short_phrase.h"
 
+#include <inttypes.h>
 #include <string.h>
 
 #include "core/plan/plan_phrase.h"
@@ -141,6 +142,66 @@ void short_phrase(const struct plan *plan, const struct guard_report *report,
     }
 }
 
+/* ---- an earlier phrase ---- */
+
+constexpr size_t LINE_BYTES = 17; /* a hash in hexadecimal, and a line feed */
+
+void short_phrase_put_risks(const struct plan *plan, const struct guard_report *report,
+                            enum guard_state worst, struct strbuf *out)
+{
+    size_t room = (size_t)report->count + 1;
+    uint64_t *hashes = alloc_zeroed(out->alloc, room, sizeof(*hashes));
+    uint32_t count = 0;
+    if (hashes == NULL) {
+        out->has_failed = true;
+        return;
+    }
+    TEXT_BUF_IN(start, out->alloc);
+    plan_phrase_start(plan, (struct plan_phrase_omits){0}, &start);
+    hashes[count++] = hash_finish(hash_text(HASH_SEED, start.text));
+    for (uint32_t i = 0; i < report->count; i++) {
+        if (is_named(&report->rows[i], worst)) {
+            hashes[count++] = hash_reason(&report->rows[i]);
+        }
+    }
+    table_sort(hashes, count, sizeof(*hashes), is_smaller);
+    for (uint32_t i = 0; i < count; i++) {
+        if (i == 0 || hashes[i] != hashes[i - 1]) {
+            strbuf_printf(out, "%016" PRIx64 "\n", hashes[i]);
+        }
+    }
+    out->has_failed = out->has_failed || start.has_failed;
+    alloc_release(out->alloc, hashes, room * sizeof(*hashes));
+}
+
+/* Both texts are sorted lines of one length. */
+static bool has_all_lines(const char *earlier, const struct strbuf *current)
+{
+    size_t length = strlen(earlier), found = 0;
+    for (size_t at = 0; at + LINE_BYTES <= length && found < current->length; at += LINE_BYTES) {
+        found += memcmp(earlier + at, current->text + found, LINE_BYTES) == 0 ? LINE_BYTES : 0;
+    }
+    return found == current->length;
+}
+
+bool short_phrase_confirms(const struct plan *plan, const struct guard_report *report,
+                           const char *typed, const char *earlier_risks)
+{
+    TEXT_BUF_IN(phrase, report->alloc);
+    short_phrase(plan, report, GUARD_WARN, &phrase);
+    if (!phrase.has_failed && text_equal(typed, phrase.text)) {
+        return true;
+    }
+    if (typed == NULL || earlier_risks == NULL) {
+        return false;
+    }
+    TEXT_BUF_IN(risks, report->alloc);
+    short_phrase_put_risks(plan, report, GUARD_WARN, &risks);
+    return !risks.has_failed && has_all_lines(earlier_risks, &risks);
+}
+
+/* ---- confirming ---- */
+
 static void waive_warnings(struct guard_report *report)
 {
     for (uint32_t i = 0; i < report->count; i++) {
@@ -162,20 +223,21 @@ static struct guard_finding *find_refusal(struct guard_report *report)
     return NULL;
 }
 
-void short_phrase_confirm(const struct plan *plan, struct guard_report *report, const char *typed)
+void short_phrase_confirm(const struct plan *plan, struct guard_report *report, const char *typed,
+                          const char *earlier_risks)
 {
     struct guard_finding *refusal = find_refusal(report);
     if (refusal == NULL || typed == NULL) {
         return;
     }
-    TEXT_BUF_IN(phrase, report->alloc);
-    short_phrase(plan, report, GUARD_WARN, &phrase);
-    if (!phrase.has_failed && text_equal(typed, phrase.text)) {
+    if (short_phrase_confirms(plan, report, typed, earlier_risks)) {
         refusal->state = GUARD_GO;
         refusal->text = guard_store_parts(report, TEXT_PARTS("confirmed with: ", typed));
         refusal->remedy[0] = '\0';
         waive_warnings(report);
     } else if (strstr(typed, SHORT_PHRASE_ACCEPT) != NULL) {
+        TEXT_BUF_IN(phrase, report->alloc);
+        short_phrase(plan, report, GUARD_WARN, &phrase);
         refusal->text =
             guard_store_parts(report, TEXT_PARTS("the plan now has other risks than the phrase "
                                                  "names; to accept them, confirm with: ",

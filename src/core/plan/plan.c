@@ -24,6 +24,7 @@
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/plan/plan_outcome.h"
 #include "farshore/core/views/view_return.h"
+#include "plan_deployment.h"
 #include "plan_impl.h"
 #include "plan_index.h"
 #include "plan_select.h"
@@ -250,6 +251,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
         plan->awaits_server = judge_awaited_server(model) != ROW_NONE;
         plan->has_offline_peer = plan_has_offline_peer(&ctx);
     }
+    plan_take_deployment(&ctx);
     if (plan->lack == NULL) {
         add_setup(&ctx);
         add_steps(&ctx);

@@ -104,6 +104,9 @@ void plan_phrase_start(const struct plan *plan, struct plan_phrase_omits omits, 
     const char *target = verb_has(plan->verb, VERB_NAMES_FROM) ? plan->from : plan->to;
     strbuf_put(out, name_of(&names_plan_verb, plan->verb));
     strbuf_put_char(out, ' ');
+    if (plan->deployment != NULL) {
+        STRBUF_PUT(out, plan->deployment, " ");
+    }
     if (plan->relief.server != NULL) {
         strbuf_put(out, plan->relief.server);
         return;

@@ -134,6 +134,7 @@ bool plan_wants_names(enum plan_verb verb, const struct config *config,
 enum fs_status plan_query_config(const struct options *options, const struct config *config,
                                  struct plan_asked *asked, struct err *err)
 {
+    asked->request.deployment = config->has_name ? config->name : NULL;
     asked->request.priority = plan_priority_of(config);
     asked->request.repair = (struct repair_request){
         .archives = {config->copies.archives.rows, config->copies.archives.count},

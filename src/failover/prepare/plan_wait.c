@@ -125,6 +125,10 @@ static void put_offline_command(const struct options *options, const struct plan
         strbuf_put(out, " --assert-death ");
         strbuf_put_shell(out, options->assert_death);
     }
+    if (plan->planned_on != NULL) {
+        strbuf_put(out, " --planned-on ");
+        strbuf_put_shell(out, plan->planned_on);
+    }
     strbuf_put(out, " --reason TEXT --confirm ");
     strbuf_put_shell(out, phrase.text);
 }
@@ -133,8 +137,10 @@ static void put_offline_command(const struct options *options, const struct plan
 static void offer_offline(const struct plan_wait *wait, const struct model *model,
                           struct strbuf *out)
 {
-    const struct plan_request request = {
-        .verb = VERB_OFFLINE, .from = wait->plan->from, .to = wait->plan->to};
+    const struct plan_request request = {.verb = VERB_OFFLINE,
+                                         .from = wait->plan->from,
+                                         .to = wait->plan->to,
+                                         .deployment = wait->request->deployment};
     AUTO(plan_destroy_at) struct plan *plan =
         plan_make(model, &(struct plan_facts){0}, &request, alloc_heap());
     TEXT_BUF(denied);

@@ -237,7 +237,7 @@ void live_run_free(struct live_run *live)
     guard_report_end(&live->usage);
     pthread_mutex_destroy(&live->usage_mutex);
     strbuf_destroy(&live->risks);
-    strbuf_destroy(&live->short_phrase);
+    strbuf_destroy(&live->earlier_risks);
     pthread_cond_destroy(&live->moved);
     pthread_mutex_destroy(&live->mutex);
     free(live);

@@ -345,6 +345,27 @@ static bool await_samples(struct live_run *live)
     return has_stalled;
 }
 
+static void check_servers(struct live_run *live, void *context)
+{
+    *(bool *)context = plan_was_made_on(live_run_model(live), live->order.options->planned_on);
+}
+
+/* This precedes all that a run sends, also the release of a dead region's connections. */
+static enum fs_status check_deployment(struct live_run *live, struct err *err)
+{
+    bool is_here = true;
+    if (live->order.options->planned_on != NULL) {
+        live_run_on_loop(live, check_servers, &is_here);
+    }
+    if (!is_here) {
+        return err_set(err, ST_REFUSED,
+                       "none of the servers in --planned-on is in %.100s: the command was planned "
+                       "on another deployment, or they have restarted since. Plan again here",
+                       live->order.config->name);
+    }
+    return ST_OK;
+}
+
 enum fs_status live_run_plan(struct live_run *live, struct err *err)
 {
     const struct options *options = live->order.options;
@@ -363,6 +384,7 @@ enum fs_status live_run_plan(struct live_run *live, struct err *err)
     if (wait_for_facts(live, err) != ST_OK) {
         return ST_REFUSED;
     }
+    TRY(check_deployment(live, err));
     live_run_end_lockout(live);
     fetch_draft_facts(live);
     dns_records_read(live->records, dns_wait_ns(live->order.asked->request.verb), &live->reported);

@@ -80,7 +80,8 @@ struct live_run {
     struct plan_waiver waivers[OPTIONS_LIST]; /* those of --waive and of the phrase */
     char *waived;                             /* storage for the ids of the phrase */
     struct guard_accepted accepted;           /* the reasons that the waivers cover */
-    struct strbuf short_phrase;               /* of a new run's plan */
+    struct strbuf earlier_risks;              /* of the plan that printed the typed phrase */
+    bool has_short_phrase;                    /* a short phrase has confirmed the new run's plan */
     struct strbuf risks; /* a line for each finding that failover.accept covers, for the journal */
     bool has_resumed;    /* the guards of a resumed run's first step were evaluated */
     bool has_resumed_kube; /* the same for its first Kubernetes step */

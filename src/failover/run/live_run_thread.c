@@ -82,8 +82,8 @@ static enum fs_status make_permit(const struct live_run *live, struct permit **o
     if (live->order.logged != NULL) {
         strbuf_put(sentence, live->order.logged->head.sentence);
         grounds.typed = sentence->text;
-    } else if (text_equal(options->confirm, live->short_phrase.text)) {
-        strbuf_put(sentence, live->short_phrase.text);
+    } else if (live->has_short_phrase) {
+        strbuf_put(sentence, options->confirm);
         grounds.typed = options->confirm;
     } else {
         plan_phrase(live->plan, live->facts.waivers, live->facts.waiver_count, sentence);

@@ -9,6 +9,7 @@
 
 #include "farshore/base/text.h"
 #include "farshore/core/guards/short_phrase.h"
+#include "farshore/failover/saved_risks.h"
 #include "farshore/report/guard_words.h"
 #include "live_run_impl.h"
 
@@ -36,7 +37,13 @@ void live_run_take_waivers(struct live_run *live)
     const char *accepted = logged != NULL ? logged->head.accepted : live->order.shown;
     live->accepted.alloc = alloc_heap();
     strbuf_init(&live->risks, alloc_heap());
-    strbuf_init(&live->short_phrase, alloc_heap());
+    strbuf_init(&live->earlier_risks, alloc_heap());
+    if (live->order.shown_risks != NULL) {
+        strbuf_put(&live->earlier_risks, live->order.shown_risks);
+    } else if (live->order.options->confirm != NULL) {
+        saved_risks_read(live->order.options->confirm, &live->earlier_risks);
+    }
+    live->facts.earlier_risks = live->earlier_risks.text;
     if (accepted != NULL) {
         guard_accepted_parse(&live->accepted, accepted);
     }
@@ -105,9 +112,9 @@ static void notify_accepted(void *context, const char *text)
 void live_run_accept_phrase(struct live_run *live, const struct guard_report *report)
 {
     const char *typed = live->facts.typed;
-    strbuf_reset(&live->short_phrase);
-    short_phrase(live->plan, report, GUARD_WARN, &live->short_phrase);
-    if (live->order.shown == NULL && text_equal(typed, live->short_phrase.text) &&
+    live->has_short_phrase =
+        short_phrase_confirms(live->plan, report, typed, live->facts.earlier_risks);
+    if (live->order.shown == NULL && live->has_short_phrase &&
         strstr(typed, SHORT_PHRASE_ACCEPT) != NULL) {
         guard_accepted_add(&live->accepted, live_run_model(live), report);
         phrase_explain(typed, notify_accepted, live);

@@ -385,6 +385,10 @@ void markdown_first_page(const struct export_source *source, const struct review
     markdown_text(out, title);
     strbuf_put(out, ", ");
     markdown_date(out, incident->fault);
+    if (review->context != NULL) {
+        strbuf_put(out, ", deployment ");
+        markdown_code(out, review->context);
+    }
     strbuf_put(out, "\n\n");
     put_summary(source, review, incident, out);
     markdown_picture(review, incident, out);

@@ -209,14 +209,19 @@ void incident_list_text(const struct incident_list *list, struct strbuf *out)
         strbuf_put(out, "The recordings have no incident.\n");
         return;
     }
-    strbuf_put(out, "START                    LASTED  WHAT\n");
+    int width = (int)strlen("DEPLOYMENT");
+    for (size_t i = 0; i < list->tally.count; i++) {
+        int length = (int)strlen(list->rows[i].deployment);
+        width = length > width ? length : width;
+    }
+    strbuf_printf(out, "START                    LASTED  %-*s  WHAT\n", width, "DEPLOYMENT");
     for (size_t i = 0; i < list->tally.count; i++) {
         const struct listed_incident *row = &list->rows[i];
         char lasted[STAGE_TEXT_BYTES];
         incident_print_time(lasted, row->end_ns - row->start_ns);
         markdown_date(out, (struct instant){.at_ns = row->start_ns});
-        strbuf_printf(out, " %10s  %s%s%s%s\n", lasted, row->title, row->move != NULL ? ", " : "",
-                      row->move != NULL ? row->move : "",
+        strbuf_printf(out, " %10s  %-*s  %s%s%s%s\n", lasted, width, row->deployment, row->title,
+                      row->move != NULL ? ", " : "", row->move != NULL ? row->move : "",
                       row->is_open ? " (open when the recording ends)" : "");
     }
     if (list->tally.more > 0) {
@@ -237,6 +242,7 @@ void incident_list_json(const struct incident_list *list, struct strbuf *out)
         json_open(&json, NULL, '{');
         json_time(&json, "start", row->start_ns);
         json_time(&json, "end", row->is_open ? 0 : row->end_ns);
+        json_text(&json, "deployment", text_unless_empty(row->deployment));
         json_text(&json, "title", row->title);
         json_text(&json, "problem", text_unless_empty(row->problem));
         json_text(&json, "region", text_unless_empty(row->region));

@@ -106,6 +106,7 @@ void plan_put_command(const struct plan *plan, const struct guard_report *report
     }
     TEXT_BUF_IN(phrase, out->alloc);
     plan_command_phrase(plan, report, &phrase);
+    put_option("--planned-on", plan->planned_on, out);
     put_option("--reason", "TEXT", out);
     put_option("--confirm", phrase.text, out);
     out->has_failed = out->has_failed || phrase.has_failed;

@@ -430,6 +430,9 @@ void plan_text(const struct plan *plan, const struct guard_report *report, bool 
     strbuf_printf(out, "%s  %s ", plan->made_ns > 0 ? when : "-",
                   name_of(&names_plan_verb, plan->verb));
     plan_direction(plan, out);
+    if (plan->deployment != NULL) {
+        STRBUF_PUT(out, "  deployment ", plan->deployment);
+    }
     strbuf_put(out, "\n");
     print_verdict(plan, report, out);
     if (plan->lack != NULL || plan->has_failed) {

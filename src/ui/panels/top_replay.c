@@ -65,6 +65,7 @@ static void quiet_segment(const struct ui_replay *replay, struct segment *out)
 
 /* The parts of the first line, in order. */
 enum part {
+    PART_DEPLOYMENT,
     PART_CLOCK,
     PART_WARNING,
     PART_FILE,
@@ -109,6 +110,10 @@ static void replay_segments(const struct screen *screen, bool is_short, struct s
     bool is_healthy = replay->health_severity <= SEV_INFO;
     char text[SEGMENT_BYTES];
 
+    if (screen->session.context != NULL) {
+        (void)snprintf(text, sizeof(text), "%.24s", screen->session.context);
+        segment_set(&parts[PART_DEPLOYMENT], ROLE_MODE, 5, text);
+    }
     (void)snprintf(text, sizeof(text), "%s%.200s", is_short ? "" : "file ",
                    replay->file == NULL ? "?" : replay->file);
     segment_set(&parts[PART_FILE], ROLE_MODE, 5, text);

@@ -79,7 +79,7 @@ def check_nudge(lab):
     least = {}
     say.wait("the origins have leaders", lambda: least.update(origins(lab)) or least, 60)
     say.check(not hear(lab, least), "every mirror is in back-off")
-    steps = run(lab, "nudge", "--confirm", f"nudge rg2 {len(ORIGINS)}")
+    steps = run(lab, "nudge", "--confirm", f"nudge lab rg2 {len(ORIGINS)}")
     say.check(any("nudge." + name in steps for name in ORIGINS) and set(steps.values()) == {"OK"}, f"its steps are OK: {steps}")
     say.wait("all mirrors have caught up", lambda: hear(lab, least) == set(ORIGINS), 5)
 

@@ -112,7 +112,7 @@ def a_flip_to_the_healthy_standby_needs_a_waiver(scene, names):
     plan = scene.plan("flip", "--to", "rg2")
     row = next(row for row in plan["guards"] if row["id"] == "G29")
     scene.say.check(row["state"] == "WARN" and row["waivable"], "a flip to the standby is a risk: %s" % row["text"])
-    code, last = Run(scene, "flip", "--to", "rg2", "--confirm", "flip rg2 2", may_repeat=False).end()
+    code, last = Run(scene, "flip", "--to", "rg2", "--confirm", "flip lab rg2 2", may_repeat=False).end()
     scene.say.check(code == 3 and last["result"] == "REFUSED", "and `run` refuses it without a waiver: %s" % last["text"])
     names.check(HOME, "a flip to mirrors", 0)
 

@@ -101,8 +101,10 @@ static struct plan_job *make_form(enum plan_verb verb)
                             .facts = *large_facts(world),
                             .progress = &progress};
     strbuf_init(&job.reasons, alloc_heap());
+    strbuf_init(&job.risks, alloc_heap());
     plan_job_run(&job);
     strbuf_destroy(&job.reasons);
+    strbuf_destroy(&job.risks);
     assert_non_null(job.plan);
     for (size_t page = 0; page < PLAN_PAGES; page++) {
         job.pages[page].left_ns = -1;

@@ -33,6 +33,7 @@ static int begin(void **state)
     job->facts = sized.facts;
     job->progress = &forms.tails.progress;
     strbuf_init(&job->reasons, alloc_heap());
+    strbuf_init(&job->risks, alloc_heap());
     assert_int_equal(pthread_create(&thread, NULL, run_job, job), 0);
     sized.world.is_alive[0] = true;
     sized_seconds(&sized, 5);

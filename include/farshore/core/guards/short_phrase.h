@@ -24,12 +24,21 @@
 void short_phrase(const struct plan *plan, const struct guard_report *report,
                   enum guard_state worst, struct strbuf *out);
 
+/* Append what that phrase confirms and accepts, as lines of sorted hashes. */
+void short_phrase_put_risks(const struct plan *plan, const struct guard_report *report,
+                            enum guard_state worst, struct strbuf *out);
+
+/* Is `typed` the report's short phrase, or an earlier one whose risks (or NULL) include all of its own? */
+bool short_phrase_confirms(const struct plan *plan, const struct guard_report *report,
+                           const char *typed, const char *earlier_risks);
+
 /*
- * If `typed` is the report's short phrase, waive its WARNs and let the phrase's guard pass.
+ * If `typed` confirms the plan, waive the report's WARNs and let the phrase's guard pass.
  * guard_evaluate() does this with plan_facts.typed. A form calls it with the phrase that it shows,
  * to see what would still block the run.
  */
-void short_phrase_confirm(const struct plan *plan, struct guard_report *report, const char *typed);
+void short_phrase_confirm(const struct plan *plan, struct guard_report *report, const char *typed,
+                          const char *earlier_risks);
 
 /* Does the phrase name this risk among those that it accepts? phrase may be NULL. */
 bool short_phrase_accepts(const char *phrase, const char *risk);

@@ -86,7 +86,8 @@ struct plan_request {
     enum plan_floors floors;
     struct stream_priority priority;
     struct accept_list accept;
-    const char *options; /* extra shell-quoted options for the run command, or NULL */
+    const char *options;    /* extra shell-quoted options for the run command, or NULL */
+    const char *deployment; /* the configuration's `name`; NULL if it has none */
     struct plan_kube_settings kube;
     bool is_without_kubernetes;
     bool is_without_workloads;  /* of the Kubernetes steps, keep only the pause of controllers */
@@ -188,6 +189,8 @@ struct plan {
     const struct fs_alloc *alloc;
     const struct strategy *strategy;
     enum plan_verb verb;
+    const char *deployment;  /* its name as a word of the phrase; NULL if it has none */
+    const char *planned_on;  /* for plan_was_made_on(); NULL if no server responds */
     enum plan_recipe recipe; /* as requested, like the members below */
     enum plan_floors floors;
     const char *from, *to, *options;
@@ -256,6 +259,9 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
                        const struct plan_request *request, const struct fs_alloc *alloc);
 void plan_destroy(struct plan *plan);
 DEFINE_AUTO(plan_destroy, struct plan *)
+
+/* Is one of the servers that a plan's `planned_on` names in this model, and still the same process? */
+bool plan_was_made_on(const struct model *model, const char *planned_on);
 
 /* Does it have DNS records, which all point to their new region already? */
 bool plan_dns_is_there(const struct plan *plan);

@@ -147,10 +147,11 @@ struct plan_facts {
     /* What the operator supplied. */
     bool is_dry; /* a dry run: the operator's authorisation is checked only in a real run */
     bool is_armed;
-    int64_t armed_left_ns;    /* until the console becomes read-only again */
-    const char *reason;       /* --reason, or the incident of the arm; NULL if none */
-    const char *typed;        /* the confirmation phrase as entered; NULL if not entered yet */
-    const char *death_reason; /* --assert-death; NULL if not given */
+    int64_t armed_left_ns;     /* until the console becomes read-only again */
+    const char *reason;        /* --reason, or the incident of the arm; NULL if none */
+    const char *typed;         /* the confirmation phrase as entered; NULL if not entered yet */
+    const char *earlier_risks; /* short_phrase_put_risks() of the plan that printed it, or NULL */
+    const char *death_reason;  /* --assert-death; NULL if not given */
     const struct plan_waiver *waivers;
     size_t waiver_count;
     /* Query results. */

@@ -107,7 +107,7 @@ static void fill_plan_form(enum plan_page page)
     strbuf_init(&phrase, alloc_heap());
     guard_evaluate(world.model, &facts, plan, GUARD_ALL, alloc_heap(), &report);
     short_phrase(plan, &report, GUARD_WARN, &phrase);
-    short_phrase_confirm(plan, &report, phrase.text);
+    short_phrase_confirm(plan, &report, phrase.text, NULL);
     plan_form(plan, &report, phrase.text, page, &form);
     guard_report_end(&report);
     strbuf_destroy(&phrase);

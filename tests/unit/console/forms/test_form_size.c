@@ -25,7 +25,7 @@ static void fill_form(const struct plan *plan, struct guard_report *report, enum
     struct strbuf phrase;
     strbuf_init(&phrase, alloc_heap());
     short_phrase(plan, report, GUARD_WARN, &phrase);
-    short_phrase_confirm(plan, report, phrase.text);
+    short_phrase_confirm(plan, report, phrase.text, NULL);
     plan_form(plan, report, phrase.text, page, &form);
     strbuf_destroy(&phrase);
 }

@@ -31,6 +31,7 @@ static const char *other_ways(enum plan_verb verb, const char *operand)
         .model = world.model,
         .request = {.verb = verb, .streams = &operand, .stream_count = operand != NULL ? 1 : 0}};
     strbuf_init(&job.reasons, alloc_heap());
+    strbuf_init(&job.risks, alloc_heap());
     strbuf_reset(&text);
     plan_job_run(&job);
     const struct ui_form *form = &job.pages[PLAN_PAGE_SUMMARY];
@@ -44,6 +45,7 @@ static const char *other_ways(enum plan_verb verb, const char *operand)
     plan_destroy(job.plan);
     free(job.offered);
     strbuf_destroy(&job.reasons);
+    strbuf_destroy(&job.risks);
     return text.text;
 }
 

@@ -65,7 +65,7 @@ static const char *make_phrase(enum guard_state worst)
 
 static bool confirms(const char *typed)
 {
-    short_phrase_confirm(&plan, &report, typed);
+    short_phrase_confirm(&plan, &report, typed, NULL);
     return guard_first_obstacle(&report) == NULL;
 }
 
@@ -175,6 +175,27 @@ static void a_run_keeps_the_warning_waived_until_it_becomes_a_stop(void **state)
     plan_world_end(state);
 }
 
+static void an_earlier_phrase_counts_if_it_has_accepted_every_present_risk(void **state)
+{
+    (void)state;
+    TEXT_BUF(risks);
+    add("G23", GUARD_WARN, names[0]);
+    add("G33", GUARD_WARN, names[1]);
+    const char *earlier = make_phrase(GUARD_WARN);
+    short_phrase_put_risks(&plan, &report, GUARD_WARN, &risks);
+    report.count--;
+    assert_false(short_phrase_confirms(&plan, &report, earlier, NULL));
+    assert_true(short_phrase_confirms(&plan, &report, earlier, risks.text));
+    plan.deployment = "prod";
+    assert_false(short_phrase_confirms(&plan, &report, earlier, risks.text));
+    plan.deployment = NULL;
+    add("G33", GUARD_WARN, names[2]);
+    assert_false(short_phrase_confirms(&plan, &report, earlier, risks.text));
+    report.count--;
+    short_phrase_confirm(&plan, &report, earlier, risks.text);
+    assert_null(guard_first_obstacle(&report));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -187,6 +208,7 @@ int main(void)
         TEST(it_covers_no_other_stream_account_or_reason),
         TEST(the_order_and_repetition_of_findings_do_not_matter),
         TEST(it_waives_no_stop),
+        TEST(an_earlier_phrase_counts_if_it_has_accepted_every_present_risk),
         TEST(a_run_keeps_the_warning_waived_until_it_becomes_a_stop),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

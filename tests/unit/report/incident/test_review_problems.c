@@ -379,7 +379,7 @@ static void recordings_that_begin_during_an_outage_add_no_incident(void **state)
     assert_ptr_equal(incident_list_find(&list, 600 * NS_PER_S), &rows[1]);
     strbuf_init(&text, alloc_heap());
     incident_list_text(&list, &text);
-    assert_non_null(strstr(text.text, "6:40  , evacuation\n"));
+    assert_non_null(strstr(text.text, "6:40              , evacuation\n"));
     strbuf_destroy(&text);
 }
 

@@ -48,7 +48,8 @@ static void a_restore_shows_the_age_and_pins_the_backup(void **state)
     print(VERB_RESTORE, false);
     assert_has(text.text, "restore in rg2\n");
     assert_has(text.text, "Backup       nightly, 3h00m old;");
-    assert_has(text.text, "farshore run restore --from rg1 --to rg2 --backup nightly --reason TEXT "
+    assert_has(text.text, "farshore run restore --from rg1 --to rg2 --backup nightly --planned-on "
+                          "NA4,NA5 --reason TEXT "
                           "--confirm 'restore rg2 1'\n");
     assert_null(strstr(text.text, "You lose"));
 }
@@ -61,7 +62,8 @@ static void the_command_repeats_the_operands(void **state)
     request.stream_count = 1;
     APP("rg2", "shop", .is_paused = true);
     print(VERB_SCALE, false);
-    assert_has(text.text, "farshore run scale shop/api --from rg1 --to rg2 --reason TEXT --confirm "
+    assert_has(text.text, "farshore run scale shop/api --from rg1 --to rg2 --planned-on NA4,NA5 "
+                          "--reason TEXT --confirm "
                           "'scale rg2 1'\n");
 }
 
