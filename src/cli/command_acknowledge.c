@@ -85,14 +85,12 @@ static int acknowledge(const struct options *, struct config *config)
 
 static int run_acknowledge(const struct options *options)
 {
-    struct config config = {0};
+    AUTO(config_destroy) struct config config = {0};
     if (options->operand_count > 0) {
         return usage_error("acknowledge: unexpected argument '%s'", options->operands[0]);
     }
-    int code = load_config(options, &config);
-    code = code == 0 ? acknowledge(options, &config) : code;
-    config_destroy(&config);
-    return code;
+    TRY_EXIT(load_config(options, &config));
+    return acknowledge(options, &config);
 }
 
 const struct command cmd_acknowledge = {

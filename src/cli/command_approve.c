@@ -278,12 +278,9 @@ static int run_approve(const struct options *options)
     const struct approve_args *args = options->own;
     struct approve_ctx ctx = {.options = options,
                               .run = options->operand_count > 0 ? options->operands[0] : NULL};
-    struct config config = {0};
+    AUTO(config_destroy) struct config config = {0};
     char user[APPROVAL_NAME_BYTES];
-    int code = check_usage(options);
-    if (code != 0) {
-        return code;
-    }
+    TRY_EXIT(check_usage(options));
     user_name_read(user, sizeof(user));
     approval_sign(&ctx.decision,
                   args->reject     ? APPROVAL_REJECTED
@@ -293,10 +290,8 @@ static int run_approve(const struct options *options)
     if (options->reason != NULL && !set_reason(&ctx.decision, options->reason)) {
         return usage_error("approve: --reason takes at most %d bytes", APPROVAL_TEXT_BYTES - 1);
     }
-    code = load_config(options, &config);
-    code = code == 0 ? connect_and_decide(&ctx, &config) : code;
-    config_destroy(&config);
-    return code;
+    TRY_EXIT(load_config(options, &config));
+    return connect_and_decide(&ctx, &config);
 }
 
 static const struct option_spec shared_table[] = {

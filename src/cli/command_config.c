@@ -223,7 +223,9 @@ static int init(const struct options *options)
         code = discover(found);
     }
     TEXT_BUF(kube_report);
-    code = code == 0 ? write_config(found, options, path, &kube_report) : code;
+    if (code == 0) {
+        code = write_config(found, options, path, &kube_report);
+    }
     if (code == 0) {
         print_report(found, options, path, &kube_report);
     }

@@ -292,7 +292,8 @@ static int run_session(const struct options *options, struct drill_session *sess
         fprintf(stderr, "farshore drill: %s; the report is in %s\n",
                 drill_result_heading(drill_suite_result(suite)), args->report);
     }
-    return code != 0 ? code : printed != 0 ? printed : closed;
+    TRY_EXIT(code);
+    return printed != 0 ? printed : closed;
 }
 
 static int run_drill(const struct options *options)
@@ -304,9 +305,15 @@ static int run_drill(const struct options *options)
         return print_list(options);
     }
     int code = choose_drills(options, &session);
-    code = code == 0 ? read_config(options, &session, &config) : code;
-    code = code == 0 ? read_objectives(args, &session) : code;
-    code = code == 0 && args->compare != NULL ? read_baselines(args->compare, &session) : code;
+    if (code == 0) {
+        code = read_config(options, &session, &config);
+    }
+    if (code == 0) {
+        code = read_objectives(args, &session);
+    }
+    if (code == 0 && args->compare != NULL) {
+        code = read_baselines(args->compare, &session);
+    }
     if (code == 0) {
         session.suite.entries = calloc(DRILL_KINDS, sizeof(*session.suite.entries));
         code = session.suite.entries != NULL

@@ -177,12 +177,12 @@ static int find_span(const struct export_args *args, const struct listed_inciden
     }
     job->from_ns = player_first(job->player).mono_ns;
     job->to_ns = player_last(job->player).mono_ns;
-    int code = find_time(job->player, "--from", args->from, &job->from_ns);
-    code = code == 0 ? find_time(job->player, "--to", args->to, &job->to_ns) : code;
-    if (code == 0 && job->to_ns < job->from_ns) {
+    TRY_EXIT(find_time(job->player, "--from", args->from, &job->from_ns));
+    TRY_EXIT(find_time(job->player, "--to", args->to, &job->to_ns));
+    if (job->to_ns < job->from_ns) {
         return usage_error("--to is earlier than --from");
     }
-    return code;
+    return 0;
 }
 
 /* ---- the output ---- */
@@ -243,15 +243,14 @@ static int export_file(const struct options *options, const struct listed_incide
 {
     AUTO_FREE struct recording_report *report = NULL;
     struct output output = {.is_open = false};
-    int code = find_span(options->own, source, job);
-    code = code == 0 ? open_output(options, &output, &job->out) : code;
+    TRY_EXIT(find_span(options->own, source, job));
+    TRY_EXIT(open_output(options, &output, &job->out));
+    int code = verify(source->path, job, &report);
     if (code == 0) {
-        code = verify(source->path, job, &report);
-        code = code == 0 ? run(job) : code;
-        int closed = output_close(&output, job->out, code == 0 || code == EXIT_LOST);
-        code = closed != 0 ? closed : code;
+        code = run(job);
     }
-    return code;
+    int closed = output_close(&output, job->out, code == 0 || code == EXIT_LOST);
+    return closed != 0 ? closed : code;
 }
 
 /* Without --incident, `source` has only its path. */
@@ -284,15 +283,12 @@ static int run_export(const struct options *options)
     if (options->operand_count > 1) {
         return usage_error("export takes one file");
     }
-    int code = fill_job(options, &job);
-    code = code == 0 ? check_assets(options) : code;
-    if (code != 0) {
-        return code;
-    }
+    TRY_EXIT(fill_job(options, &job));
+    TRY_EXIT(check_assets(options));
     bool is_newest = false;
-    code = args->incident != NULL
-               ? incident_choose(options, args->incident, &source)
-               : recording_choose(options, named, source.path, sizeof(source.path), &is_newest);
+    int code = args->incident != NULL
+                   ? incident_choose(options, args->incident, &source)
+                   : recording_choose(options, named, source.path, sizeof(source.path), &is_newest);
     if (code != 0) {
         return code == 1 ? EXIT_NO_RECORDING : code; /* 1 means that no recording exists */
     }

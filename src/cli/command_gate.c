@@ -154,17 +154,17 @@ static int pass_gate(const struct options *options, const char *key, bool is_wat
                                       .wait_ns = args->wait_ns > 0 ? args->wait_ns : WAIT_NS,
                                       .is_strict = args->strict,
                                       .out = stdout};
-    int code = load_config(options, &config);
-    bool is_needless = code == 0 && config_is_across_domains(&config);
-    code = code == 0 && !is_needless ? check_regions(&config, args->region) : code;
+    TRY_EXIT(load_config(options, &config));
+    bool is_needless = config_is_across_domains(&config);
+    TRY_EXIT(is_needless ? 0 : check_regions(&config, args->region));
     if (is_needless && !is_watcher) {
         gate_print(stdout, "across JetStream domains the gate changes nothing, and the "
                            "watcher fences the old origins; the server may start");
-    } else if (code == 0 && (is_watcher ? watch(&gate, &err) : gate_run(&gate, &err)) != ST_OK) {
-        code = command_fail(err.status == ST_INVALID ? EXIT_CONFIG : EXIT_REFUSED, "gate: %s",
+    } else if ((is_watcher ? watch(&gate, &err) : gate_run(&gate, &err)) != ST_OK) {
+        return command_fail(err.status == ST_INVALID ? EXIT_CONFIG : EXIT_REFUSED, "gate: %s",
                             err.text);
     }
-    return code;
+    return 0;
 }
 
 static bool is_subcommand(const struct options *options, const char *word)

@@ -636,7 +636,9 @@ static int run_keeper(const struct options *options)
                                : stop_watchdog(options->operands[0]);
     }
     int code = load_config(options, &keep.config);
-    code = code == 0 ? begin(&keep) : code;
+    if (code == 0) {
+        code = begin(&keep);
+    }
     lock_give(keep.lock);
     operator_close(keep.link);
     permit_free(keep.permit);

@@ -79,7 +79,7 @@ static int run_lab(const struct options *options)
     err_reset(&err);
     if (lab_down(lab->dir, NULL, &err) != ST_OK) {
         fprintf(stderr, "farshore lab: %s\n", err.text);
-        code = code == 0 ? 1 : code;
+        return code != 0 ? code : 1;
     }
     return code;
 }

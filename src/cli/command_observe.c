@@ -78,9 +78,11 @@ static int run_observe(const struct options *options)
     if (args->listen != NULL && listen_address_parse(args->listen, &args->address, &err) != ST_OK) {
         return usage_error("--listen: %s", err.text);
     }
-    int code = options->operand_count > 0 ? usage_error("observe takes no arguments")
-                                          : check_recording(options);
-    return code == 0 ? with_config(options, CONFIG_FROM_FILE, observe) : code;
+    if (options->operand_count > 0) {
+        return usage_error("observe takes no arguments");
+    }
+    TRY_EXIT(check_recording(options));
+    return with_config(options, CONFIG_FROM_FILE, observe);
 }
 
 const struct command cmd_observe = {

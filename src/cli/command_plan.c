@@ -277,13 +277,15 @@ int command_plan(const struct options *options)
     AUTO(config_destroy) struct config config = {0};
     AUTO(plan_ask_end) struct plan_asked asked = {0};
     struct err err = {0};
-    int code = plan_ask(options, &asked, &err) == ST_OK ? 0 : usage_error("%s", err.text);
-    code = code == 0 ? load_config(options, &config) : code;
-    if (code == 0 && plan_query_config(options, &config, &asked, &err) != ST_OK) {
-        code = usage_error("%s", err.text);
+    if (plan_ask(options, &asked, &err) != ST_OK) {
+        return usage_error("%s", err.text);
     }
-    code = code == 0 ? observe(options, &config, &asked) : code;
-    return code;
+
+    TRY_EXIT(load_config(options, &config));
+    if (plan_query_config(options, &config, &asked, &err) != ST_OK) {
+        return usage_error("%s", err.text);
+    }
+    return observe(options, &config, &asked);
 }
 
 int command_run_export(const struct options *options)

@@ -288,22 +288,21 @@ int command_return(const struct options *options, bool is_run)
     AUTO(config_destroy) struct config config = {0};
     char lab_dir[4096];
     struct return_ctx return_ctx = {.options = options, .config = &config};
-    int code = check_options(options);
-    code = code == 0 ? load_config(options, &config) : code;
-    if (code == 0) {
-        return_ctx.region = region_of(options, &config);
-        code = return_ctx.region != NULL ? 0 : EXIT_USAGE;
+    TRY_EXIT(check_options(options));
+    TRY_EXIT(load_config(options, &config));
+    return_ctx.region = region_of(options, &config);
+    if (return_ctx.region == NULL) {
+        return EXIT_USAGE;
     }
-    const char *lab = code == 0 && is_run ? lab_of(&config, lab_dir, sizeof(lab_dir)) : NULL;
-    if (code == 0 && is_run && (lab == NULL || config_is_across_domains(&config))) {
+    const char *lab = is_run ? lab_of(&config, lab_dir, sizeof(lab_dir)) : NULL;
+    if (is_run && (lab == NULL || config_is_across_domains(&config))) {
         return_print_end(
             options->json, "REFUSED",
             lab != NULL ? "the servers of a JetStream domain start all at once; `farshore plan "
                           "return` lists the steps"
                         : "`run return` starts and stops only the servers of a lab; `farshore plan "
                           "return` lists the steps to take by hand");
-        code = EXIT_REFUSED;
+        return EXIT_REFUSED;
     }
-    code = code == 0 ? observe_and_return(&return_ctx, &config, lab) : code;
-    return code;
+    return observe_and_return(&return_ctx, &config, lab);
 }

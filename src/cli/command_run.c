@@ -490,25 +490,22 @@ static int run_verb(const struct options *options)
     if (is_return(options)) {
         return command_return(options, true);
     }
-    struct config config = {0};
-    struct err err = {0};
-    static struct plan_asked asked;
     if (options->export_file != NULL) {
         return command_run_export(options);
     }
-    int code = check_options(options);
-    code = code == 0 ? verb_check_options(options) : code;
-    if (code == 0 && options->resume == NULL && plan_ask(options, &asked, &err) != ST_OK) {
-        code = usage_error("%s", err.text);
+    AUTO(config_destroy) struct config config = {0};
+    AUTO(plan_ask_end) struct plan_asked asked = {0};
+    struct err err = {0};
+    TRY_EXIT(check_options(options));
+    TRY_EXIT(verb_check_options(options));
+    if (options->resume == NULL && plan_ask(options, &asked, &err) != ST_OK) {
+        return usage_error("%s", err.text);
     }
-    code = code == 0 ? load_config(options, &config) : code;
-    if (code == 0 && plan_query_config(options, &config, &asked, &err) != ST_OK) {
-        code = usage_error("%s", err.text);
+    TRY_EXIT(load_config(options, &config));
+    if (plan_query_config(options, &config, &asked, &err) != ST_OK) {
+        return usage_error("%s", err.text);
     }
-    code = code == 0 ? start(options, &config, &asked) : code;
-    plan_ask_end(&asked);
-    config_destroy(&config);
-    return code;
+    return start(options, &config, &asked);
 }
 
 static const struct option_range parallel_range = {1, RUN_PARALLEL_MOST, "a number from 1 to 256"};

@@ -1032,18 +1032,15 @@ static void end_state(struct setup_state *state)
 /* `setup logins` goes on to the folders, with the configuration that it has changed. */
 static int set_up_hosts(struct setup_ctx *ctx, struct config *config, const char *word)
 {
-    int code = finish(ctx, setup_make_root(config, ctx->root, &ctx->err));
-    if (code == 0 && text_equal(word, "logins")) {
-        code = take_config(ctx, config);
-        code = code == 0 ? connect_and_run(ctx, write_logins) : code;
+    TRY_EXIT(finish(ctx, setup_make_root(config, ctx->root, &ctx->err)));
+    if (text_equal(word, "logins")) {
+        TRY_EXIT(take_config(ctx, config));
+        TRY_EXIT(connect_and_run(ctx, write_logins));
         config_destroy(config);
-        code = code == 0 ? load_config(ctx->options, config) : code;
+        TRY_EXIT(load_config(ctx->options, config));
     }
-    if (code != 0) {
-        return code;
-    }
-    code = finish(ctx,
-                  setup_folders(config, ctx->root, ctx->args->with_operator, &ctx->out, &ctx->err));
+    int code = finish(
+        ctx, setup_folders(config, ctx->root, ctx->args->with_operator, &ctx->out, &ctx->err));
     warn_of_loopback(config);
     return code;
 }
@@ -1059,31 +1056,26 @@ static int run_with_config(struct setup_ctx *ctx, struct config *config, const c
     if (is_for_domains(word)) {
         return print_for_domains(ctx->options, config);
     }
-    int code = take_config(ctx, config);
-    if (code == 0 && ctx->args->extra_server) {
+    TRY_EXIT(take_config(ctx, config));
+    if (ctx->args->extra_server) {
         return print_extra_server(ctx);
     }
-    if (code == 0 && word != NULL) {
-        code = check_region(ctx, word);
-        return code == 0 ? connect_and_run(ctx, text_equal(word, "nack") ? print_nack : print_users)
-                         : code;
+    if (word != NULL) {
+        TRY_EXIT(check_region(ctx, word));
+        return connect_and_run(ctx, text_equal(word, "nack") ? print_nack : print_users);
     }
-    code = code == 0 ? connect_and_run(ctx, ctx->args->erase_replaced ? erase_replaced
-                                            : ctx->args->unattended   ? set_up_unattended
-                                                                      : set_up)
-                     : code;
-    return code == 0 && ctx->args->repair ? repair(ctx->options, config) : code;
+    TRY_EXIT(connect_and_run(ctx, ctx->args->erase_replaced ? erase_replaced
+                                  : ctx->args->unattended   ? set_up_unattended
+                                                            : set_up));
+    return ctx->args->repair ? repair(ctx->options, config) : 0;
 }
 
 static int run_setup(const struct options *options)
 {
     const struct setup_args *args = options->own;
     const char *word = options->operand_count > 0 ? options->operands[0] : NULL;
-    int code = check_subcommand(options, word);
-    code = code == 0 ? check_work(args, word) : code;
-    if (code != 0) {
-        return code;
-    }
+    TRY_EXIT(check_subcommand(options, word));
+    TRY_EXIT(check_work(args, word));
     const char *size = args->tail_mirror_size;
     int64_t tail_bytes = 0;
     if (size != NULL && !args->tail_mirrors && !args->needed_tail_mirrors) {
@@ -1111,12 +1103,18 @@ static int run_setup(const struct options *options)
                   .skips_optional_tails = args->needed_tail_mirrors && !args->tail_mirrors,
                   .tail_bytes = tail_bytes}};
     strbuf_init(&ctx.out, alloc_heap());
-    code = take_patterns("--streams", &args->streams, &streams);
-    code = code == 0 ? take_patterns("--adopt", &args->adopt, &adopted) : code;
+    int code = take_patterns("--streams", &args->streams, &streams);
+    if (code == 0) {
+        code = take_patterns("--adopt", &args->adopt, &adopted);
+    }
     ctx.state.patterns = streams;
     ctx.state.adopted = adopted;
-    code = code == 0 ? load_config(options, &config) : code;
-    code = code == 0 ? run_with_config(&ctx, &config, word) : code;
+    if (code == 0) {
+        code = load_config(options, &config);
+    }
+    if (code == 0) {
+        code = run_with_config(&ctx, &config, word);
+    }
     end_state(&ctx.state);
     end_state(&ctx.far);
     free_patterns(&streams);

@@ -10,10 +10,14 @@
 #include <stddef.h>
 #include <stdio.h>
 
+#include "farshore/base/status.h"
 #include "farshore/config/config.h"
 #include "farshore/config/options.h"
 
 #define COMMAND_GROUPS 4
+
+/* TRY() for a step that gives an exit code. */
+#define TRY_EXIT(...) RETURN_UNLESS(int, 0, __VA_ARGS__)
 
 #define HELP_WITHOUT_FILE                                                                          \
     "Without a configuration file, --context NAME or -s URL (also $NATS_CONTEXT, $NATS_URL)\n"     \

@@ -127,7 +127,9 @@ static int discover_config(const struct options *options, enum config_source sou
         code =
             command_fail(err.status == ST_INVALID ? EXIT_CONFIG : STATUS_UNKNOWN, "%s", err.text);
     }
-    code = code == 0 ? use_discovered(found, source, config) : code;
+    if (code == 0) {
+        code = use_discovered(found, source, config);
+    }
     discovery_free(found);
     return code;
 }
@@ -152,10 +154,9 @@ int with_config(const struct options *options, enum config_source source,
                 int (*run)(const struct options *options, struct config *config))
 {
     AUTO(config_destroy) struct config config = {0};
-    int code = source == CONFIG_FROM_FILE ? load_config(options, &config)
-                                          : load_or_discover_config(options, source, &config);
-    code = code == 0 ? run(options, &config) : code;
-    return code;
+    TRY_EXIT(source == CONFIG_FROM_FILE ? load_config(options, &config)
+                                        : load_or_discover_config(options, source, &config));
+    return run(options, &config);
 }
 
 const char *lab_of(const struct config *config, char *out, size_t out_bytes)
