@@ -2,6 +2,7 @@
 """`evacuate` leaves a region that still responds, in two regions of three with gates and watchers.
 
 killed        A run from a working region is killed at each kind of step, and a new machine resumes it each time.
+stalled_drain A mirror stops copying just before the fence. The run lifts that fence, and moves the other stream.
 way_home      After a drain, NEXT offers the failback, which needs no reconcile and deletes the watchers' folders.
 planned_again With two dead servers, a run is killed at six steps, and a new machine makes a new plan each time.
 returning     Two dead servers return between a promotion and the delete.
@@ -123,7 +124,8 @@ def stalled_drain(*programs):
         machine, hold = site.machine(), Hold(site, "shed-leaders.ORDERS")
         run = machine.begin("evacuate", waive=WAIVE, hold=hold)
         mirror = site.info("ORDERS_MIRROR")["config"]
-        site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**mirror, "max_bytes": 1, "discard": "new"})
+        # A replicated mirror applies no limit to what it copies.
+        site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**mirror, "num_replicas": 1, "max_msg_size": 1})
         retry("a backlog", lambda: site.info("ORDERS")["state"]["last_seq"] > site.info("ORDERS_MIRROR")["state"]["last_seq"] + 5, 20)
         hold.release()
         check("the run stops, and lifts that fence", run.wait().code == STOPPED and "ORDERS accepts writes again" in run.text, run.text)
