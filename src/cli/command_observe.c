@@ -103,8 +103,8 @@ const struct command cmd_observe = {
         "With --check-interval it also tests those of the operator's logins that it can read.\n"
         "It erases from farshore's mirrors what their origins have removed (copies.keep_deleted).\n"
         "With the operator's logins it also starts child processes: `farshore orphans`,\n"
-        "`farshore setup` for copies.auto_mirror, and `farshore run repair` for\n"
-        "copies.repair_interval.\n",
+        "`farshore setup` for copies.auto_mirror, and `farshore run repair` for raised limits\n"
+        "and for copies.repair_interval.\n",
     .options = {&record_options, &own_options},
     .needs_config_file = true,
     .run = run_observe,

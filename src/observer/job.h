@@ -68,6 +68,7 @@ struct observer_job {
 /* Every job, in the order in which each hook is called. So the most urgent turn comes first. */
 /* clang-format off */
 #define OBSERVER_JOBS \
+    JOB(limits) \
     JOB(orphans) \
     JOB(mirror) \
     JOB(link) \

@@ -21,6 +21,7 @@ enum repair_result {
 struct repair_job {
     const char *config_path, *reason;
     int64_t max_erase;
+    const char *streams;            /* the value of --streams; NULL: all mirrors */
     const atomic_bool *is_stopping; /* kills the child once it is true; may be NULL */
     enum repair_result result;
     char text[2 * ERR_TEXT_BYTES]; /* one clean line that says what happened */

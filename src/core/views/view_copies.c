@@ -8,6 +8,7 @@
 #include "core/model/model_impl.h"
 #include "farshore/base/hash.h"
 #include "farshore/core/formats/saved_holes.h"
+#include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view.h"
@@ -113,6 +114,71 @@ bool view_surplus(const struct model *model, const struct stream_priority *archi
             .origin = origin->stream,
             .origin_region = model->regions[origin_region].name,
             .digest = hash_messages(hash_messages(HASH_SEED ^ given_up, mirror), origin),
+            .is_of_queue = origin->traits.drops_consumed};
+        return true;
+    }
+    return false;
+}
+
+/* ---- limits ---- */
+
+/* The limits that the mirror is meant to share; see mirror_config.c. */
+static const char *find_lower_limit(const struct stream_row *origin,
+                                    const struct stream_row *mirror)
+{
+    struct stream_traits own = mirror->traits;
+    own.drops_consumed = false;
+    if (origin->traits.drops_consumed) {
+        own.max_msgs = own.max_bytes = own.max_per_subject = 0;
+    }
+    if (own.is_in_memory != origin->traits.is_in_memory) { /* which count bytes differently */
+        own.max_bytes = 0;
+    }
+    return stream_traits_smaller(&own, &origin->traits);
+}
+
+static uint64_t hash_limits(uint64_t hash, const struct stream_traits *traits)
+{
+    const int64_t limits[] = {traits->max_msgs, traits->max_bytes, traits->max_age_ns,
+                              traits->max_per_subject, traits->max_msg_bytes};
+    return hash_bytes(hash, limits, sizeof(limits));
+}
+
+static bool follows_origin(const struct model *model, const struct mirror_row *row)
+{
+    const struct stream_row *mirror = &model->streams[row->stream];
+    const struct stream_row *origin = &model->streams[row->origin];
+    bool are_apart = mirror->region != ROW_NONE && origin->region != ROW_NONE &&
+                     mirror->region != origin->region;
+    return mirror->traits.is_auto && is_sampled(mirror) && is_sampled(origin) && are_apart &&
+           !row->is_partial && origin->successor == NULL && origin->mirror == ROW_NONE &&
+           !mirror_is_foreign(model, row);
+}
+
+bool view_lower_limit(const struct model *model, size_t *at, struct lower_limit_view *out)
+{
+    while (*at < model->mirror_count) {
+        const struct mirror_row *row = &model->mirrors[(*at)++];
+        if (row->is_gone || !follows_origin(model, row)) {
+            continue;
+        }
+        const struct stream_row *mirror = &model->streams[row->stream];
+        const struct stream_row *origin = &model->streams[row->origin];
+        const char *limit = find_lower_limit(origin, mirror);
+        /* A fence lifts the limits, and the mirror of a recreated origin is replaced. */
+        if (limit == NULL || stream_config_of_text(origin->raw_config).is_fenced ||
+            origin_break_of(model, row) == ORIGIN_RECREATED ||
+            !are_regions_ok(model, origin, mirror)) {
+            continue;
+        }
+        uint64_t digest = hash_text(hash_text(HASH_SEED, mirror->account), mirror->stream);
+        *out = (struct lower_limit_view){
+            .account = mirror->account,
+            .stream = mirror->stream,
+            .origin = origin->stream,
+            .limit = limit,
+            .digest = hash_limits(hash_limits(digest, &mirror->traits), &origin->traits),
+            .index = row->stream,
             .is_of_queue = origin->traits.drops_consumed};
         return true;
     }

@@ -99,8 +99,17 @@ void repair_job_run(struct repair_job *job)
     struct err err = {0};
     (void)system_program_to_run(program);
     (void)number_print_i64(limit, job->max_erase);
-    const char *const plan[] = {program,       "plan", "repair", "--config", job->config_path,
-                                "--max-erase", limit,  "--json", NULL};
+    const char *const plan[] = {program,
+                                "plan",
+                                "repair",
+                                "--config",
+                                job->config_path,
+                                "--max-erase",
+                                limit,
+                                "--json",
+                                job->streams != NULL ? "--streams" : NULL,
+                                job->streams,
+                                NULL};
     run_child(job, plan, &result, &err);
     bool may_run = repair_job_read_plan(job, last_object(&result.output), phrase);
     if (job->text[0] == '\0') {
@@ -110,10 +119,19 @@ void repair_job_run(struct repair_job *job)
     if (!may_run) {
         return;
     }
-    const char *waive = phrase_waivers(phrase) != NULL ? "--waive" : NULL;
-    const char *const run[] = {program,       "run",  "repair", "--config", job->config_path,
-                               "--max-erase", limit,  "--json", "--reason", job->reason,
-                               "--confirm",   phrase, waive,    LEAVES_OUT, NULL};
+    constexpr size_t FIXED_WORDS = 12;
+    const char *run[FIXED_WORDS + 5] = {program,          "run",         "repair",    "--config",
+                                        job->config_path, "--max-erase", limit,       "--json",
+                                        "--reason",       job->reason,   "--confirm", phrase};
+    size_t count = FIXED_WORDS;
+    if (job->streams != NULL) {
+        run[count++] = "--streams";
+        run[count++] = job->streams;
+    }
+    if (phrase_waivers(phrase) != NULL) {
+        run[count++] = "--waive";
+        run[count] = LEAVES_OUT;
+    }
     err_reset(&err);
     run_child(job, run, &result, &err);
     if (!json_is_text(last_object(&result.output), "result", "DONE")) {

@@ -154,6 +154,24 @@ def check_observer(site):
           done.returncode == 0 and count(site, "EVENTS_MIRROR") == count(site, TAIL + "EVENTS") == 0, done)
 
 
+def check_raised_limit(site):
+    """The observer needs no setting for that, and erases nothing."""
+    site.add_pair("RAISED", {"subjects": ["raised"], "max_msgs": 100}, {})
+    update(site, "RAISED_MIRROR", max_msgs=100, metadata={"farshore.auto": "true"})
+    site.publish("raised", range(5), "east")
+    site.wait_until_mirrored()
+    site.ask("STREAM.PURGE.RAISED", {"keep": 2})
+    configure(site)
+    observer = site.spawn("observe")
+    update(site, "RAISED", max_msgs=1000)
+    retry("the mirror's raised limit", lambda: site.info("RAISED_MIRROR")["config"]["max_msgs"] == 1000, 60)
+    check("the mirror keeps the purged messages", count(site, "RAISED_MIRROR") == 5)
+    observer.terminate()
+    observer.wait()
+    for name in ("RAISED_MIRROR", "RAISED"):
+        site.ask("STREAM.DELETE." + name)
+
+
 def check_refusals(site):
     origins = {name: {"subjects": [name.lower()]} for name in ("AGAIN", "DENIED", "ARCHIVED", "WIPED")}
     for name, config in {**origins, "JOBS": ORIGINS["JOBS"]}.items():
@@ -272,6 +290,7 @@ def limits_and_refusals(farshore):
     with Deployment(farshore, origins=PLAIN) as site:
         site.observer.kill()
         check_observer(site)
+        check_raised_limit(site)
         check_refills(site)
         check_refusals(site)
 

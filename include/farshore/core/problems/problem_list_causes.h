@@ -20,6 +20,7 @@
     PROBLEM(consumer_leaderless) \
     PROBLEM(login_refused) \
     PROBLEM(messages_discarded) \
+    PROBLEM(mirror_limit) \
     PROBLEM(no_worker) \
     PROBLEM(slow_consumer) \
     PROBLEM(source_stalled) \

@@ -4,6 +4,7 @@
 #ifndef FARSHORE_CORE_VIEW_COPIES_H
 #define FARSHORE_CORE_VIEW_COPIES_H
 
+#include <stddef.h>
 #include <stdint.h>
 
 #include "farshore/core/views/priority.h"
@@ -31,5 +32,17 @@ struct surplus_view {
  */
 bool view_surplus(const struct model *model, const struct stream_priority *archives, size_t *at,
                   struct surplus_view *out);
+
+/* A mirror of farshore's with a lower limit than its origin in another region. Texts are borrowed. */
+struct lower_limit_view {
+    const char *account, *stream, *origin;
+    const char *limit; /* the first such setting */
+    uint64_t digest;   /* changes with the limits of either stream */
+    size_t index;      /* of the mirror, among the streams */
+    bool is_of_queue;  /* `repair` leaves it alone */
+};
+
+/* Walk them: *at begins with 0; false at the end. The regions of both streams are OK. */
+bool view_lower_limit(const struct model *model, size_t *at, struct lower_limit_view *out);
 
 #endif

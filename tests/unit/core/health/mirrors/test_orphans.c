@@ -14,6 +14,7 @@
 #include "farshore/core/health/hold_keeper.h"
 #include "farshore/core/health/view_orphans.h"
 #include "farshore/core/plan/plan.h"
+#include "farshore/core/problems/problem.h"
 #include "farshore/core/views/view_copies.h"
 #include "farshore/core/views/view_kept.h"
 #include "support/core/names_world.h"
@@ -194,6 +195,47 @@ static void only_a_marked_mirror_in_healthy_regions_is_offered_for_erasing(void 
     pass(15);
     kill_rg1();
     assert_false(has_surplus(NULL));
+}
+
+/* NULL unless people are shown it. */
+static const char *remedy_of_lower_limit(void)
+{
+    static struct problem_list list;
+    view_problems(world.model, &list);
+    for (size_t i = 0; i < list.shown; i++) {
+        if (strcmp(list.at[i].kind->id, "mirror-limit") == 0) {
+            return list.at[i].remedy;
+        }
+    }
+    return NULL;
+}
+
+#define MARKED ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\"}"
+
+static void a_mirror_with_a_lower_limit_is_a_problem_with_its_command(void **)
+{
+    streams[ORIGIN].more = ",\"max_msgs\":100";
+    streams[MIRROR].more = MARKED ",\"max_msgs\":200";
+    pass(20);
+    assert_null(remedy_of_lower_limit());
+    streams[ORIGIN].more = ",\"max_msgs\":100000";
+    pass(20);
+    assert_string_equal(remedy_of_lower_limit(), "Run `farshore plan repair --streams ORDERS`");
+    streams[MIRROR].more = MARKED ",\"max_msgs\":100000";
+    pass(5);
+    assert_null(remedy_of_lower_limit());
+}
+
+static void a_queues_mirror_has_a_size_of_its_own_but_shares_the_age(void **)
+{
+    streams[ORIGIN].more = ",\"retention\":\"interest\",\"max_age\":2000000000000";
+    streams[MIRROR].more = MARKED ",\"max_bytes\":1000000";
+    pass(20);
+    assert_null(remedy_of_lower_limit());
+    streams[MIRROR].more = MARKED ",\"max_age\":1000000000000";
+    pass(20);
+    assert_string_equal(remedy_of_lower_limit(),
+                        "Give it the max_age of ORDERS with `nats stream edit ORDERS_MIRROR`");
 }
 
 static void a_kept_mirror_is_no_problem_until_its_stream_is_created_again(void **state)
@@ -842,6 +884,8 @@ int main(void)
         TEST(a_mirror_that_answers_for_a_deleted_stream_is_an_alarm),
         TEST(an_outage_is_no_deletion),
         TEST(only_a_marked_mirror_in_healthy_regions_is_offered_for_erasing),
+        TEST(a_mirror_with_a_lower_limit_is_a_problem_with_its_command),
+        TEST(a_queues_mirror_has_a_size_of_its_own_but_shares_the_age),
         TEST(a_kept_mirror_is_no_problem_until_its_stream_is_created_again),
         TEST(a_process_that_starts_in_an_outage_does_not_promote_a_kept_mirror),
         TEST(a_wider_filter_covers_a_subject_and_a_narrower_one_does_not),
