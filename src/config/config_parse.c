@@ -101,7 +101,7 @@ static void set_defaults(struct config *config)
     config->objectives.rpo_ns = 5 * NS_PER_MINUTE;
     config->objectives.lag_warn_ns = 3 * NS_PER_MINUTE;
     config->copies.auto_mirror_share = 50;
-    config->copies.keep_deleted_ns = 7 * 24 * 60 * NS_PER_MINUTE;
+    config->copies.keep_deleted_ns = 24 * 60 * NS_PER_MINUTE;
     config->recording.keep_ns = 30 * 24 * 60 * NS_PER_MINUTE;
     config->recording.size_bytes = INT64_C(4) << 30;
 }

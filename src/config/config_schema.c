@@ -444,7 +444,7 @@ static const struct config_key copies_keys[] = {
      .offset = AT(config_copies, keep_deleted_ns),
      .least = NS_PER_S,
      .help = "how long farshore's mirrors keep removed messages and deleted streams, if there is "
-             "space (7d)"},
+             "space (1d)"},
     {.name = "repair_interval",
      .kind = KIND_DURATION,
      .offset = AT(config_copies, repair_interval_ns),

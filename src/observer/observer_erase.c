@@ -37,6 +37,8 @@
 #define RETRY_NS NS_PER_MINUTE /* after the logins could not be read */
 #define EARLY_SHOWN_NS (24 * 60 * NS_PER_MINUTE)
 
+constexpr int64_t WATCH_NS = 7 * NS_PER_S; /* for a poll of the streams, and then a turn */
+
 struct observer_erase {
     const struct config *config;
     struct session *session;
@@ -44,6 +46,8 @@ struct observer_erase {
     char user[LOCK_WORD_BYTES], host[LOCK_WORD_BYTES], folder[FILE_PATH_BYTES];
     char shown_early[OBSERVER_WARNING_BYTES];
     int64_t shown_until_ns;
+    int64_t free_since_ns;   /* turns have been allowed since then; 0 while they are not */
+    int64_t watched_from_ns; /* the start of the latest WATCH_NS in which they were; 0: none */
     int cancel_fd;
     pthread_t thread;
     bool is_running; /* then the members after has_ended are the thread's */
@@ -166,6 +170,8 @@ static void add_mirror(struct observer_erase *self, const struct model *model,
     text_copy(mirror->origin_region, sizeof(mirror->origin_region), surplus->origin_region);
     mirror->digest = surplus->digest;
     mirror->is_of_queue = surplus->is_of_queue;
+    mirror->is_origin_steady = self->watched_from_ns != 0 &&
+                               clock_mono_ns() - surplus->steady_for_ns <= self->watched_from_ns;
 }
 
 static void take_hints(struct observer_erase *self, const struct model *model)
@@ -206,9 +212,22 @@ static void take_early(struct observer_erase *self)
     }
 }
 
+static void note_watch(struct observer_erase *self, bool may_erase)
+{
+    int64_t now_ns = clock_mono_ns();
+    if (!may_erase) {
+        self->free_since_ns = 0;
+    } else if (self->free_since_ns == 0) {
+        self->free_since_ns = now_ns;
+    } else if (now_ns - self->free_since_ns >= WATCH_NS) {
+        self->watched_from_ns = now_ns - WATCH_NS;
+    }
+}
+
 /* Without may_erase, a turn in progress sends nothing more. */
 static void advance(struct observer_erase *self, const struct model *model, bool may_erase)
 {
+    note_watch(self, may_erase);
     /* A turn that was paused stays so, because its comparisons are from before the cause. */
     if (self->is_running && !may_erase) {
         atomic_store(&self->is_paused, true);

@@ -1,6 +1,6 @@
 /*
  * eraser.h - erase from farshore's mirrors what their origins have removed: after copies.keep_deleted, or
- * sooner where a limit is near.
+ * sooner where a limit is near. A few messages from the middle of a stream are overwritten at once.
  *
  * It needs no right to read messages, and no lock. The caller decides when the deployment is calm enough.
  *
@@ -24,6 +24,7 @@ struct eraser_mirror {
     char origin[STREAM_NAME_BYTES], origin_region[STREAM_NAME_BYTES];
     uint64_t digest; /* changes with the messages of either stream */
     bool is_of_queue;
+    bool is_origin_steady; /* turns have been taken since a server of its region last started */
 };
 
 struct eraser_turn {

@@ -23,7 +23,7 @@ enum fs_status api_put_erasure(const struct api_erasure *erasure, struct strbuf 
         JSON_PUT(body, JSON_UINT("seq", erasure->seq + 1),
                  JSON_IF(filter != NULL, JSON_TEXT("filter", filter)));
     } else {
-        JSON_PUT(body, JSON_UINT("seq", erasure->seq), JSON_BOOL("no_erase", true));
+        JSON_PUT(body, JSON_UINT("seq", erasure->seq), JSON_BOOL("no_erase", !erasure->overwrites));
     }
     return strbuf_check(body, err);
 }

@@ -15,6 +15,7 @@ struct api_erasure {
     uint64_t seq;
     bool is_purge;       /* also erase all messages before it */
     const char *subject; /* of a purge: only those of this literal subject; NULL: all */
+    bool overwrites;     /* of a delete: also on disk, which rewrites the message's block */
 };
 
 #define API_ERASURE_SUBJECT(erasure)                                                               \

@@ -37,6 +37,8 @@
 #define REPORT_NS (10 * NS_PER_MINUTE)
 #define QUEUE_LEAST_NS (30 * NS_PER_S) /* until then, JOBS TAKEN may still claim a job */
 
+constexpr int64_t COMPARE_SINGLES_NS = 8 * NS_PER_S; /* so that a single removal goes within 30 s */
+
 struct eraser *eraser_open(void)
 {
     return calloc(1, sizeof(struct eraser));
@@ -98,6 +100,9 @@ static void take_hints(struct eraser *eraser)
         if (row != NULL) {
             row->mirror = *mirror;
             row->listed_ns = now_ns;
+            if (!mirror->is_origin_steady) {
+                single_removals_doubt(&row->singles);
+            }
         }
     }
     for (size_t i = 0; i < eraser->count; i++) {
@@ -133,6 +138,13 @@ static void keep_info(struct watched *row, const struct stream_info *info)
     row->info = brief.has_failed ? NULL : strdup(brief.text);
 }
 
+/* A queue lacks its finished jobs, which no one has asked to erase. */
+static bool may_erase_singles(const struct watched *row)
+{
+    return !row->mirror.is_of_queue &&
+           !stream_info_of(json_span_text(row->info)).config.deny_delete;
+}
+
 static enum fs_status take_comparison(struct watched *row, struct err *err)
 {
     const struct copy_scan *scan = &row->removed.scan;
@@ -150,9 +162,17 @@ static enum fs_status take_comparison(struct watched *row, struct err *err)
     row->removed_count = wide_signed(scan->excess.total);
     row->average_bytes = removed_average_bytes(&row->removed);
     keep_info(row, &info);
+    int64_t now_ns = clock_wall_ns();
     bool is_logged = removal_log_update(&row->log, &scan->excess, row->removed.known_seq,
-                                        info.config.deny_delete, clock_wall_ns());
-    return is_logged && row->info != NULL ? ST_OK : err_no_memory(err);
+                                        info.config.deny_delete, now_ns);
+    if (!is_logged || row->info == NULL) {
+        return err_no_memory(err);
+    }
+    bool has_middle = !row->removed.is_deleted && scan->origin.msgs > 0;
+    single_removals_note(&row->singles, &row->log,
+                         has_middle && may_erase_singles(row) ? scan->origin.first_seq : UINT64_MAX,
+                         now_ns);
+    return ST_OK;
 }
 
 static void compare(const struct eraser_turn *turn, struct watched *row)
@@ -189,8 +209,11 @@ static bool is_comparison_due(const struct eraser *eraser, const struct watched 
     int64_t pause_ns = eraser->is_near || may_stall
                            ? 0
                            : wide_least(eraser->turn->keep_ns / COMPARE_PART, COMPARE_MOST_NS);
+    if (may_erase_singles(row)) {
+        pause_ns = row->singles.is_doubted ? 0 : wide_least(pause_ns, COMPARE_SINGLES_NS);
+    }
     pause_ns = wide_later(pause_ns, COMPARE_EACH_NS * (int64_t)eraser->turn->mirror_count);
-    return row->compared_digest != row->mirror.digest &&
+    return (row->compared_digest != row->mirror.digest || row->singles.is_doubted) &&
            clock_mono_ns() - row->compared_ns >= pause_ns;
 }
 
@@ -203,7 +226,8 @@ static bool can_be_chosen(const struct eraser *, const struct watched *row)
 
 static bool is_chosen(const struct eraser *eraser, const struct watched *row)
 {
-    return can_be_chosen(eraser, row) && row->quota.until_ns != 0;
+    return can_be_chosen(eraser, row) &&
+           (row->quota.until_ns != 0 || single_removals_are_due(&row->singles, clock_wall_ns()));
 }
 
 /* Without a system login, the leader's view of its followers has to do. */
@@ -235,7 +259,13 @@ static void select_sequences(const struct eraser_turn *turn, struct watched *row
         row->quota.until_ns > latest_ns) {
         row->quota = (struct removal_quota){latest_ns, UINT64_MAX};
     }
-    row->stays_seq = removal_log_select(&row->log, row->quota, &row->chosen);
+    single_removals_select(&row->singles, &scan->excess, clock_wall_ns(), &row->chosen);
+    row->are_singles_chosen = row->chosen.count > 0;
+    if (row->are_singles_chosen) {
+        text_copy(row->cause, sizeof(row->cause), "single deletes");
+    } else {
+        row->stays_seq = removal_log_select(&row->log, row->quota, &row->chosen);
+    }
     if (row->chosen.has_failed || (row->chosen.count > 0 && prove_replicas(turn, row) != ST_OK)) {
         seq_set_end(&row->chosen);
     }
@@ -257,6 +287,18 @@ static void erase(const struct eraser_turn *turn, struct watched *row)
 }
 
 /* ---- the log ---- */
+
+static void report_singles(const struct eraser_turn *turn, const struct watched *row)
+{
+    bool is_overwritten = row->overwrites == row->chosen.total;
+    if (row->erased > 0) {
+        strbuf_printf(turn->info, "%s/%s: repeated %" PRIu64 " single %s of its origin, %s\n",
+                      row->mirror.account, row->mirror.name, row->erased,
+                      row->erased == 1 ? "delete" : "deletes",
+                      is_overwritten ? "also on disk"
+                                     : "beyond this hour's budget for overwriting");
+    }
+}
 
 static void report_erased(const struct eraser_turn *turn, struct watched *row)
 {
@@ -348,7 +390,10 @@ static void erase_chosen(struct eraser *eraser)
 {
     work_on(eraser, gather(eraser, is_chosen), select_sequences);
     for (size_t i = 0, count = gather(eraser, is_selected); i < count; i++) {
-        (void)eraser_journal_choice(eraser, eraser->rows[i], &eraser->rows[i]->problem);
+        struct watched *row = eraser->rows[i];
+        uint64_t wanted = row->are_singles_chosen ? row->chosen.total : 0;
+        row->overwrites = overwrite_budget_take(&eraser->budget, wanted, clock_wall_ns());
+        (void)eraser_journal_choice(eraser, row, &row->problem);
     }
     size_t count = gather(eraser, is_selected);
     work_on(eraser, count, erase);
@@ -359,7 +404,11 @@ static void erase_chosen(struct eraser *eraser)
 
 static void end_turn(const struct eraser_turn *turn, struct watched *row)
 {
-    report_erased(turn, row);
+    if (row->are_singles_chosen) {
+        report_singles(turn, row);
+    } else {
+        report_erased(turn, row);
+    }
     report_problem(turn, row);
     if (row->is_fresh) {
         removal_log_shorten(&row->log, clock_wall_ns());
@@ -369,7 +418,7 @@ static void end_turn(const struct eraser_turn *turn, struct watched *row)
     err_reset(&row->problem);
     row->quota = (struct removal_quota){0};
     row->erased = 0;
-    row->is_fresh = false;
+    row->is_fresh = row->are_singles_chosen = false;
 }
 
 int64_t eraser_take_turn(struct eraser *eraser, const struct eraser_turn *turn)

@@ -9,6 +9,7 @@
 #include "farshore/actions/eraser.h"
 #include "farshore/core/formats/stream_info.h"
 #include "removal_log.h"
+#include "single_removals.h"
 
 #define ERASER_TOGETHER 16 /* requests that share a round trip */
 
@@ -18,6 +19,7 @@ struct watched {
     uint64_t hash; /* of its account's key and its name */
     int64_t created_ns;
     struct removal_log log;
+    struct single_removals singles;
     bool is_listed; /* in this turn */
     int64_t listed_ns;
     /* The last comparison. It keeps its replies and its result only during the turn that made it. */
@@ -33,6 +35,8 @@ struct watched {
     struct removal_quota quota;
     char cause[ERR_TEXT_BYTES]; /* the limit that is near; "" if only the time has passed */
     struct seq_set chosen;
+    bool are_singles_chosen; /* instead of the quota */
+    uint64_t overwrites;     /* how many of those are overwritten */
     uint64_t stays_seq, erased;
     struct err problem;
     /* For the limits and the log. */
@@ -48,6 +52,7 @@ struct eraser {
     struct watched **rows;
     size_t count;
     bool is_near; /* an account or a server is getting full */
+    struct overwrite_budget budget;
     int64_t ended_ns;
     bool is_loaded;
     int64_t next_save_ns;

@@ -3,7 +3,7 @@
  *
  * How:   one purge takes what precedes the origin's first message. Where many others remain, or the mirror
  *        denies deletes as a bucket's does, the subjects that the origin lacks are purged. The rest is
- *        deleted one by one.
+ *        deleted one by one, as single removals always are.
  * Rules: each purge ends before the first removed message that must stay. A request without a reply is not
  *        repeated: the next comparison shows what is left.
  * See:   eraser_impl.h; tests/integration/setup/erase_removed.py
@@ -29,6 +29,7 @@ struct sender {
     struct watched *row;
     const struct copy_scan *scan;
     int64_t until_ns;
+    uint64_t overwrites; /* so many more deletes also overwrite */
     size_t count;
     struct request {
         struct api_erasure erasure;
@@ -85,7 +86,12 @@ static void add(struct sender *sender, uint64_t seq, bool is_purge, const char *
 {
     const struct copy_stream *mirror = &sender->scan->pair.mirror;
     struct request *request = &sender->requests[sender->count++];
-    *request = (struct request){.erasure = {mirror->region, mirror->name, seq, is_purge, NULL}};
+    *request = (struct request){.erasure = {.region = mirror->region,
+                                            .stream = mirror->name,
+                                            .seq = seq,
+                                            .is_purge = is_purge,
+                                            .overwrites = sender->overwrites > 0}};
+    sender->overwrites -= request->erasure.overwrites ? 1 : 0;
     if (subject != NULL) {
         memcpy(request->subject, subject, strlen(subject) + 1);
         request->erasure.subject = request->subject;
@@ -242,7 +248,12 @@ enum fs_status eraser_send(const struct eraser_turn *turn, struct watched *row, 
                             .row = row,
                             .scan = &row->removed.scan,
                             .until_ns = clock_mono_ns() + SEND_NS,
+                            .overwrites = row->overwrites,
                             .err = err};
+    if (row->are_singles_chosen) {
+        delete_after(&sender, 0);
+        return sender.status == ST_END ? ST_OK : sender.status;
+    }
     const struct stream_config config = stream_config_of(copy_config_of(&sender.scan->mirror_info));
     uint64_t purged_seq = config.deny_purge ? 0 : purge_prefix(&sender);
     uint64_t by_prefix = row->erased;

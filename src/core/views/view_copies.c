@@ -90,6 +90,23 @@ static uint64_t hash_given_up(const struct model *model, const struct stream_row
     return has_any ? hash : 0;
 }
 
+/* A server counts as started when it first responds, because this process saw nothing before that. */
+static int64_t measure_steadiness(const struct model *model, uint32_t origin_region,
+                                  uint32_t mirror_region)
+{
+    struct region_view of_origin, of_mirror;
+    view_region(model, origin_region, &of_origin);
+    view_region(model, mirror_region, &of_mirror);
+    int64_t for_ns = wide_least(of_origin.for_ns, of_mirror.for_ns);
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *server = &model->servers[i];
+        if (server->name != NULL && server->id != NULL && server->region == origin_region) {
+            for_ns = wide_least(for_ns, model_age(model, server->id_mono_ns));
+        }
+    }
+    return wide_count(for_ns);
+}
+
 bool view_surplus(const struct model *model, const struct stream_priority *archives, size_t *at,
                   struct surplus_view *out)
 {
@@ -114,7 +131,8 @@ bool view_surplus(const struct model *model, const struct stream_priority *archi
             .origin = origin->stream,
             .origin_region = model->regions[origin_region].name,
             .digest = hash_messages(hash_messages(HASH_SEED ^ given_up, mirror), origin),
-            .is_of_queue = origin->traits.drops_consumed};
+            .is_of_queue = origin->traits.drops_consumed,
+            .steady_for_ns = measure_steadiness(model, origin_region, mirror->region)};
         return true;
     }
     return false;

@@ -24,6 +24,8 @@ struct surplus_view {
     const char *account, *stream, *region, *origin, *origin_region;
     uint64_t digest; /* changes with the messages of either stream, and when a job is given up */
     bool is_of_queue;
+    /* For so long both regions have been OK, and no server of the origin's region has started. */
+    int64_t steady_for_ns;
 };
 
 /*

@@ -1,2 +1,3 @@
 fs_test(orphan_snapshots)
 fs_test(removal_log)
+fs_test(single_removals)
