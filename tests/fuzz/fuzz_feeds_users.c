@@ -17,7 +17,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct json_span text = json_span((const char *)data, size);
     struct ready_facts facts;
     ready_facts_begin(&facts, alloc_heap());
-    struct survey_users users = {&facts, "A", "west", survey_copy_json(&facts, text)};
+    struct survey_users users = {&facts, "A", "west", survey_copy_json(&facts, text),
+                                 size % 2 == 1};
     survey_take_users(&users, text);
     for (uint32_t i = 0; i < facts.leaf.user_count; i++) {
         const struct ready_user *user = &facts.leaf.users[i];

@@ -33,6 +33,7 @@
     X(ready_check_complete)                                                                        \
     X(ready_check_copies)                                                                          \
     X(ready_check_reads)                                                                           \
+    X(ready_check_import)                                                                          \
     X(ready_check_replicas)                                                                        \
     X(ready_check_overrides)                                                                       \
     X(ready_check_fresh)                                                                           \

@@ -492,6 +492,9 @@ enum fs_status survey_run(const struct survey_options *options, struct ready_fac
             survey_test_link(survey);
         }
         survey_query_settings(survey);
+        if (!strategy_is_across_domains(ready_strategy(facts)) && !options->has_no_system_account) {
+            survey_list_leaf_users(survey);
+        }
         facts->mono_ns = clock_mono_ns();
     }
     nats_queue_close(survey->queue);

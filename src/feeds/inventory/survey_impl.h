@@ -167,11 +167,15 @@ void survey_scan_accounts(struct survey *survey);
 void survey_test_link(struct survey *survey);
 void survey_list_users(struct survey *survey);
 
+/* In a super-cluster, after the settings: list the leaf nodes' users in the accounts with the mirrors' import. */
+void survey_list_leaf_users(struct survey *survey);
+
 /* The connections of one account in one region. The texts live as long as the facts. */
 struct survey_users {
     struct ready_facts *facts;
     const char *account, *region;
-    const char *claims; /* the member `nats` of the account's JWT; NULL none */
+    const char *claims;     /* the member `nats` of the account's JWT; NULL none */
+    bool are_of_leaf_nodes; /* instead of clients */
 };
 
 /* Add the users of one server's reply to CONNZ with auth; it may be any bytes. context: survey_users. */

@@ -1,16 +1,19 @@
 /*
- * survey_users.c - list the users that are connected to each JetStream domain, with their permissions.
+ * survey_users.c - list the connected users with their permissions: the clients' across JetStream domains,
+ * and the leaf nodes' in a super-cluster.
  *
  * Facts: CONNZ has a user's JWT unless it is a bearer token, and never the permissions of a user in a
  *        configuration file. A scoped signing key's template, the account's defaults and an auth callout
  *        replace what the user's JWT says (nats-server auth.go, accounts.go buildInternalNkeyUser).
- * See:   src/core/guards/domains/check_leaf.c; tests/unit/feeds/inventory/test_survey_users.c
+ * See:   src/core/guards/domains/check_leaf.c; src/core/guards/mirrors/check_import.c;
+ *        tests/unit/feeds/inventory/test_survey_users.c
  */
 #include <string.h>
 
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/guards/leaf_link.h"
+#include "farshore/core/guards/readiness_settings.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/net/nats_secret.h"
 #include "survey_impl.h"
@@ -101,8 +104,9 @@ static void take_connection(const struct survey_users *users, struct json_span c
 {
     char name[SURVEY_TEXT_BYTES] = "";
     (void)json_get_text(connection, "name", name, sizeof(name));
-    if (strncmp(name, "farshore ", 9) == 0 || strncmp(name, "farshore/", 9) == 0 ||
-        json_is_text(connection, "kind", "Leafnode")) {
+    bool is_leaf_node = json_is_text(connection, "kind", "Leafnode");
+    bool is_own = strncmp(name, "farshore ", 9) == 0 || strncmp(name, "farshore/", 9) == 0;
+    if (is_leaf_node != users->are_of_leaf_nodes || (is_own && !is_leaf_node)) {
         return;
     }
     TEXT_BUF_IN(claims, users->facts->alloc);
@@ -155,10 +159,13 @@ static void take_account(void *context, struct json_span reply)
     }
 }
 
-static void list_users(struct survey *survey, size_t region, const char *account)
+static void list_users(struct survey *survey, size_t region, const char *account,
+                       bool are_of_leaf_nodes)
 {
-    struct survey_users users = {
-        .facts = survey->facts, .account = account, .region = survey->facts->regions[region].name};
+    struct survey_users users = {.facts = survey->facts,
+                                 .account = account,
+                                 .region = survey->facts->regions[region].name,
+                                 .are_of_leaf_nodes = are_of_leaf_nodes};
     TEXT_BUF(body);
     struct json_out out = json_out_object(&body);
     json_text(&out, "account", account);
@@ -180,8 +187,77 @@ void survey_list_users(struct survey *survey)
     for (uint32_t at = 0; (account = leaf_next_account(facts, &at)) != NULL;) {
         for (size_t i = 0; i < facts->region_count; i++) {
             if (facts->regions[i].domain != NULL) {
-                list_users(survey, i, account);
+                list_users(survey, i, account, false);
             }
+        }
+    }
+}
+
+/* ---- leaf nodes ---- */
+
+static bool accepts_leaf_nodes(const struct ready_facts *facts, const char *region)
+{
+    for (uint32_t i = 0; i < facts->server_count; i++) {
+        if (facts->servers[i].accepts_leaf_nodes && text_equal(facts->servers[i].region, region)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_import(const struct ready_values_group *group)
+{
+    for (uint32_t i = 0; i < group->count; i++) {
+        if (group->rows[i].has_quiet_import) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool has_line(const struct strbuf *lines, const char *wanted)
+{
+    for (const char *at = lines->text; *at != '\0';) {
+        size_t length = strcspn(at, "\n");
+        if (length == strlen(wanted) && memcmp(at, wanted, length) == 0) {
+            return true;
+        }
+        at += length + strspn(at + length, "\n");
+    }
+    return false;
+}
+
+/* context: a strbuf, which gets a line for each account that has a leaf node. */
+static void take_leaf_accounts(void *context, struct json_span reply)
+{
+    char account[SURVEY_TEXT_BYTES];
+    for (struct json_list list = json_list(reply, "data.leafs"); json_list_object(&list);) {
+        if (json_get_text(list.item, "account", account, sizeof(account)) &&
+            !has_line(context, account)) {
+            STRBUF_PUT(context, account, "\n");
+        }
+    }
+}
+
+/* CONNZ with the JWTs is large, so LEAFZ first shows which accounts need it. */
+static void list_leaf_users(struct survey *survey, size_t region)
+{
+    TEXT_BUF(accounts);
+    TEXT_BUF(body);
+    struct json_out out = json_out_object(&body);
+    (void)survey_gather(survey, region, SYS_PING_LEAFZ, &out, take_leaf_accounts, &accounts);
+    for (struct ready_values_group group = {0}; ready_next_values(survey->facts, &group);) {
+        if (has_import(&group) && has_line(&accounts, group.rows[0].account)) {
+            list_users(survey, region, group.rows[0].account, true);
+        }
+    }
+}
+
+void survey_list_leaf_users(struct survey *survey)
+{
+    for (size_t i = 0; i < survey->facts->region_count; i++) {
+        if (accepts_leaf_nodes(survey->facts, survey->facts->regions[i].name)) {
+            list_leaf_users(survey, i);
         }
     }
 }

@@ -47,7 +47,7 @@ static void a_user_has_the_permissions_that_the_server_gives_it(void **state)
     (void)state;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         struct ready_facts facts;
-        struct survey_users users = {&facts, "A", "west", rows[i].account};
+        struct survey_users users = {&facts, "A", "west", rows[i].account, false};
         char reply[1000];
         (void)snprintf(reply, sizeof(reply),
                        "{\"server\":{\"ver\":\"%s\"},\"data\":{\"connections\":[{%s},{%s}]}}",
@@ -63,10 +63,23 @@ static void a_user_has_the_permissions_that_the_server_gives_it(void **state)
     }
 }
 
+static void the_users_of_leaf_nodes_are_listed_without_the_clients(void **)
+{
+    struct ready_facts facts;
+    struct survey_users users = {&facts, "A", "west", "{}", true};
+    ready_facts_begin(&facts, alloc_heap());
+    survey_take_users(&users, json_span_text("{\"data\":{\"connections\":[{" PLAIN
+                                             "},{\"kind\":\"Leafnode\"," OWN "}]}}"));
+    assert_int_equal(facts.leaf.user_count, 1);
+    assert_string_equal(facts.leaf.users[0].publish, "{\"deny\":[\"x\"]}");
+    ready_facts_end(&facts);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_user_has_the_permissions_that_the_server_gives_it),
+        cmocka_unit_test(the_users_of_leaf_nodes_are_listed_without_the_clients),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
