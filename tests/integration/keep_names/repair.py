@@ -6,10 +6,12 @@ usage: repair.py FARSHORE
 import glob
 import json
 import os
+import pathlib
 import shutil
 import signal
 import sys
 import threading
+import time
 
 import parts
 from checks import check, retry
@@ -172,6 +174,31 @@ def check_raised_limit(site):
         site.ask("STREAM.DELETE." + name)
 
 
+def check_single_deletes(site):
+    """The observer overwrites a single delete at once, and leaves a larger removal alone."""
+    def is_on_disk():
+        blocks = glob.glob(f"{site.dir}/**/streams/SECRET_MIRROR/msgs/*.blk", recursive=True)
+        return any(b"the-password" in pathlib.Path(block).read_bytes() for block in blocks)
+
+    site.add_pair("SECRET", {"subjects": ["secret.>"]}, {})
+    update(site, "SECRET_MIRROR", metadata={"farshore.auto": "true"})
+    observer = site.spawn("observe")
+    site.publish("secret.a", ["first", "the-password"], "east")
+    site.publish("secret.b", range(20), "east")
+    site.publish("secret.a", ["last"], "east")
+    retry("the password on the mirror's disk", is_on_disk)
+    time.sleep(15)  # an observer that has just started trusts no removal
+    site.ask("STREAM.MSG.DELETE.SECRET", {"seq": 2})
+    retry("a mirror without the password", lambda: count(site, "SECRET_MIRROR") == 22 and not is_on_disk(), 30)
+    site.ask("STREAM.PURGE.SECRET", {"filter": "secret.b"})
+    time.sleep(25)
+    check("a larger removal stays in the mirror", count(site, "SECRET_MIRROR") == 22)
+    observer.terminate()
+    observer.wait()
+    for name in ("SECRET_MIRROR", "SECRET"):
+        site.ask("STREAM.DELETE." + name)
+
+
 def check_refusals(site):
     origins = {name: {"subjects": [name.lower()]} for name in ("AGAIN", "DENIED", "ARCHIVED", "WIPED")}
     for name, config in {**origins, "JOBS": ORIGINS["JOBS"]}.items():
@@ -291,6 +318,7 @@ def limits_and_refusals(farshore):
         site.observer.kill()
         check_observer(site)
         check_raised_limit(site)
+        check_single_deletes(site)
         check_refills(site)
         check_refusals(site)
 

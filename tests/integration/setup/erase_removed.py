@@ -5,7 +5,6 @@ Usage: erase_removed.py FARSHORE
 import glob
 import json
 import os
-import pathlib
 import re
 import sys
 import time
@@ -21,7 +20,7 @@ STOCK = {"SYS": "sys", "APP": "app"}  # the accounts and users from before farsh
 ACCOUNTS = "accounts {\n" + "".join(f'  "{name}": {{\n    users: [\n    ]\n  }}\n' for name in STOCK) + "}\n"
 REPLICATED = ("EVENTS", "OLD")
 STREAMS = {
-    "EVENTS": {}, "GONE": {}, "ARCHIVE": {}, "AGAIN": {}, "OWN": {}, "OLD": {}, "RECENT": {}, "SECRET": {},
+    "EVENTS": {}, "GONE": {}, "ARCHIVE": {}, "AGAIN": {}, "OWN": {}, "OLD": {}, "RECENT": {},
     "FULL": {"discard": "new", "max_msgs": 10},
     "JOBS": {"retention": "workqueue"},
     "KV_KEYS": {"max_msgs_per_subject": 1, "deny_delete": True, "allow_rollup_hdrs": True},
@@ -152,7 +151,6 @@ def near_a_limit(site, east):
     fill(east, "RECENT", 40, PART)
     purge(east, "RECENT")
     expect("below the limit nothing is erased", held(east, "OLD") == 320)
-    single_deletes(site, east)
     fill(east, "OLD", 85, PART)
     retry("the report", lambda: "before copies.keep_deleted, because account APP has reached" in site.log())
     done = retry("the report in status", lambda: "were erased before copies.keep_deleted: account APP has reached" in
@@ -162,26 +160,8 @@ def near_a_limit(site, east):
     state = east.info("OLD_MIRROR")["state"]
     expect("only as many of the oldest removals go as are needed", 250 < state["messages"] < 405 and held(east, "RECENT") == 40, state)
     expect("the mirror has all of its origin's messages", state["first_seq"] <= 321 and state["last_seq"] == 405, state)
-    expect("a larger removal from the middle stays", held(east, "SECRET") == 22, site.log())
     expect("a queue's mirror keeps only the waiting jobs", held(east, "JOBS") == 8, (east.info("JOBS_MIRROR"), site.log()))
     observer.kill()
-
-
-def is_on_disk(site, text):
-    blocks = glob.glob(f"{site.dir}/**/streams/SECRET_MIRROR/msgs/*.blk", recursive=True)
-    check("the mirror's files are found", blocks)
-    return any(text in pathlib.Path(block).read_bytes() for block in blocks)
-
-
-def single_deletes(site, east):
-    """The observer has run for a while. The messages 2 to 21 have the subject `b`."""
-    fill(east, "SECRET", 21, tokens="a" + "b" * 20)
-    fill(east, "SECRET", 1, "the-password")
-    fill(east, "SECRET", 1)
-    retry("the password on the mirror's disk", lambda: is_on_disk(site, b"the-password"))
-    east.must("$JS.API.STREAM.MSG.DELETE.SECRET", {"seq": 22})
-    retry("a mirror without the password", lambda: held(east, "SECRET") == 22 and not is_on_disk(site, b"the-password"))
-    purge(east, "SECRET", filter="secret.b")
 
 
 def a_stalled_mirror(site, east):
