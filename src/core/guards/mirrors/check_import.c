@@ -48,9 +48,11 @@ static void check_import(struct ready_ctx *ctx)
     for (uint32_t i = 0; i < ctx->facts->leaf.user_count; i++) {
         are_all_known = judge_user(ctx, &ctx->facts->leaf.users[i]) && are_all_known;
     }
-    ready_report_counts(ctx, "users of leaf nodes are not known to gain rights by the import");
+    EVIDENCE(ctx, ctx->check->result == READY_STOP
+                      ? "a leaf node can read streams that its user is denied"
+                      : "no leaf node is known to gain rights by the import");
     if (!are_all_known) {
-        EVIDENCE(ctx, "; the permissions of some cannot be read");
+        EVIDENCE(ctx, "; not all users' permissions can be read");
         ready_add_remedy_once(ctx, DENY);
         ctx->check->is_unchecked = true;
     }
