@@ -97,7 +97,7 @@ class Configurations(test_released.Case):
             path.write_text(read(f"configs/{name}.yaml"), encoding="utf-8")
             shown = output_of(FARSHORE, "--config", path, "config", "show").replace(str(folder), FOLDER)
             old = re.sub(r"(?m)^#.*\n|/farshore\.d/\S+/etc", "", read(f"configs/{name}.shown.yaml"))
-            self.assert_in_order(shown, old)
+            self.assert_in_order(shown, test_released.with_new_defaults(old))
 
     def test_the_template_opens(self):
         shown = output_of(FARSHORE, "--config", self.copy_of("template.yaml", FIXTURES / "configs"), "config", "show")

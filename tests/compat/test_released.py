@@ -22,6 +22,11 @@ FIXTURES_0_3_0, FIXTURES_0_4_0 = TESTS / "fixtures" / "7597419c", TESTS / "fixtu
 FIXTURES_0_5_0, FIXTURES_0_6_0 = TESTS / "fixtures" / "eee7351d", TESTS / "fixtures" / "09adbdd6"
 
 
+def with_new_defaults(shown):
+    """An old `config show`, with the defaults that the changelog's upgrade steps have changed. No fixture sets these values."""
+    return shown.replace("keep_deleted: 7d", "keep_deleted: 1d")
+
+
 class Case(unittest.TestCase):
     maxDiff = None
 
@@ -308,7 +313,7 @@ class HostFolders(Case):
             path = self.root / name
             self.assertIn(": OK", output_of(FARSHORE, "config", "check", "--config", path))  # as the install scripts do
             shown = output_of(FARSHORE, "--config", path.name, "config", "show", cwd=path.parent)
-            self.assert_in_order(shown, (FIXTURES_0_6_0 / f"{kind}.shown.yaml").read_text())
+            self.assert_in_order(shown, with_new_defaults((FIXTURES_0_6_0 / f"{kind}.shown.yaml").read_text()))
 
     def test_their_configurations_have_the_released_meaning(self):
         self.assert_released_meaning()
