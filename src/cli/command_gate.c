@@ -9,7 +9,6 @@
 
 #include "commands.h"
 #include "farshore/base/array.h"
-#include "farshore/base/duration.h"
 #include "farshore/base/system.h"
 #include "farshore/config/config.h"
 #include "farshore/config/secret.h"
@@ -21,9 +20,8 @@
 #include "farshore/store/store_export.h"
 #include "own_process.h"
 
-#define EXIT_NOTHING_TO_EXPORT 1
+#define EXIT_NOTHING_TO_DO 1
 #define EXIT_REFUSED 2
-#define WAIT_NS (2 * NS_PER_MINUTE)
 
 struct gate_args {
     const char *store, *region, *name, *key_env, *key_file, *pid_file;
@@ -41,8 +39,9 @@ static const struct option_spec own_table[] = {
      OWN(name)},
     {"--pid-file", "FILE",
      "the server's pid_file: `watch` reads it, and a gate with a PROGRAM writes it", OWN(pid_file)},
-    {"--wait", "TIME", "how long to wait for the other regions (2m)", OWN(wait_ns)},
-    {"--strict", NULL, "wait for the other regions without a limit", OWN(strict)},
+    {"--wait", "TIME", "start the server unchecked if no other region responds for so long",
+     OWN(wait_ns)},
+    {"--strict", NULL, "wait for the other regions even if this region is running", OWN(strict)},
     {"--supervise", NULL, "start `watch` again whenever it fails, also on a wrong configuration",
      OWN(supervise)},
     {"--key-env", "VAR", "the variable that holds the key of an encrypted store", OWN(key_env)},
@@ -87,7 +86,7 @@ static int export_folders(const struct gate_args *args, const char *key)
     }
     if (code == 0 && !dir_has(store.aside, "streams")) {
         (void)err_set(&err, ST_NOT_FOUND, "no stream was set aside in %.400s", store.aside);
-        code = EXIT_NOTHING_TO_EXPORT;
+        code = EXIT_NOTHING_TO_DO;
     }
     if (code == 0 && store_export(store.aside, key, stdout, &err) != ST_OK) {
         code = EXIT_REFUSED;
@@ -151,7 +150,7 @@ static int pass_gate(const struct options *options, const char *key, bool is_wat
                                       .key = key,
                                       .key_file = args->key_file,
                                       .pid_file = args->pid_file,
-                                      .wait_ns = args->wait_ns > 0 ? args->wait_ns : WAIT_NS,
+                                      .wait_ns = args->wait_ns,
                                       .is_strict = args->strict,
                                       .out = stdout};
     TRY_EXIT(load_config(options, &config));
@@ -172,7 +171,7 @@ static bool is_subcommand(const struct options *options, const char *word)
     return options->operand_count > 0 && strcmp(options->operands[0], word) == 0;
 }
 
-static const char *const subcommands[] = {"export", "watch", "copy"};
+static const char *const subcommands[] = {"export", "watch", "copy", "release"};
 
 /* `gate -- watch` still names the subcommand. */
 static bool take_server(struct options *options, char *const *words)
@@ -199,6 +198,30 @@ static int copy_program(const struct options *options)
     return own_process_copy_program(options->operands[1], &err) == ST_OK
                ? 0
                : command_fail(EXIT_REFUSED, "gate copy: %s", err.text);
+}
+
+static int release_gate(const struct options *options)
+{
+    const struct gate_args *args = options->own;
+    struct gate_args others = *args;
+    others.store = NULL;
+    struct err err = {0};
+    const char *misplaced = option_first_given(own_table, &others, NULL);
+    if (misplaced != NULL) {
+        return usage_error("gate release does not take %s", misplaced);
+    }
+    if (options->operand_count > 1) {
+        return usage_error("gate: unexpected argument '%s'", options->operands[1]);
+    }
+    if (args->store == NULL) {
+        return usage_error("gate release needs --store DIR");
+    }
+    if (gate_release(args->store, &err) != ST_OK) {
+        return command_fail(err.status == ST_NOT_FOUND ? EXIT_NOTHING_TO_DO : EXIT_REFUSED,
+                            "gate release: %s", err.text);
+    }
+    puts("The gate is released, and starts its server within seconds.");
+    return 0;
 }
 
 static int check_arguments(const struct options *options)
@@ -263,6 +286,9 @@ static int run_gate(const struct options *options)
     if (is_subcommand(options, "copy")) {
         return copy_program(options);
     }
+    if (is_subcommand(options, "release")) {
+        return release_gate(options);
+    }
     int code = check_arguments(options);
     if (code != 0) {
         return code;
@@ -278,21 +304,23 @@ static int run_gate(const struct options *options)
 
 const struct command cmd_gate = {
     .name = "gate",
-    .arguments = "[watch|export] | copy DIR | -- PROGRAM...",
+    .arguments = "[watch|export|release] | copy DIR | -- PROGRAM...",
     .summary = "make a nats-server safe to start after a failover",
     .details =
         "Run it before each start of a nats-server: as ExecStartPre, or with the server's command\n"
         "after the options and --. The server then replaces the gate's process. `farshore setup\n"
         "gate` prints both. The gate asks the other regions whether a failover has superseded\n"
         "this server's streams. If so, it renames them and the meta state into DIR/set-aside. If\n"
-        "it cannot decide, it keeps hard links to the store there. It opens only the view login.\n"
+        "it cannot rule out a failover, it waits, unless most of its own region is running. It\n"
+        "opens only the view login.\n"
         "  watch   stay beside the running server: keep hard links to its store, restart the\n"
         "          server on proof of a failover, and supply `reconcile` with the messages\n"
         "  export  print the unreplicated messages in DIR/set-aside, for `reconcile --import`\n"
+        "  release make the gate that is waiting on DIR start its server unchecked\n"
         "  copy    copy this program, if it is static, into DIR, for the containers of a pod\n"
         "docs/reference/gates.md has the details. Exit codes:\n"
         "  0    the server may start, or the export is complete\n"
-        "  1    there is nothing to export\n"
+        "  1    there is nothing to export, or no gate to release\n"
         "  2    the server must not start, or the export or the copy is incomplete\n"
         "  78   the configuration, a login's variable or the store's key is missing or wrong\n"
         "  127  PROGRAM cannot be executed\n",

@@ -2,7 +2,8 @@
  * gate.c - decide whether a server may start as it is, after a change to its store, or not yet.
  *
  * Rules: the store is changed only on proof from most of the surviving region's servers, which need
- *        no meta leader for that. With less evidence than that, the gate waits without a limit.
+ *        no meta leader for that. A gate that cannot rule out a failover waits without a limit, until
+ *        a person releases it. But it does not keep a server from a region that is running.
  * See:   gate.h; docs/reference/gates.md; tests/integration/keep_names/gate.py
  */
 #include "farshore/gate/gate.h"
@@ -11,9 +12,12 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/service_manager.h"
+#include "farshore/base/system.h"
 #include "farshore/base/wait.h"
 #include "farshore/config/config.h"
 #include "farshore/core/formats/self_fence.h"
@@ -29,8 +33,14 @@
 #define LONGEST_ROUND_NS (16 * NS_PER_S) /* for servers with very many streams */
 #define REMINDER_NS (30 * NS_PER_S)
 /* The meta leader replaces its log by a snapshot every minute. */
-
 #define SNAPSHOT_NS (65 * NS_PER_S)
+
+/* The limit without --wait, where the store shows no stream that a failover could have taken. */
+static constexpr int64_t DEFAULT_WAIT_NS = 2 * NS_PER_MINUTE;
+/* How long the other regions get to reply while the own one runs: if they are silent, and if they
+ * show signs of life. The own region always replies first. */
+static constexpr int64_t SILENT_GRACE_NS = 3 * NS_PER_S;
+static constexpr int64_t ALIVE_GRACE_NS = NS_PER_MINUTE;
 
 struct gate {
     const struct gate_options *options;
@@ -40,6 +50,8 @@ struct gate {
     struct gate_replies replies; /* of the last round, or the last with evidence of a failover */
     bool is_stale;
     int64_t stale_mono_ns; /* since when that is known */
+    bool is_released;
+    bool joins_region; /* the wait has ended because the own region runs */
 };
 
 static bool awaits_snapshot(const struct gate *gate)
@@ -141,7 +153,25 @@ static bool is_strict(const struct gate *gate)
 
 static bool has_limit(const struct gate *gate)
 {
-    return !is_strict(gate) && !awaits_proof(gate);
+    if (is_strict(gate) || awaits_proof(gate)) {
+        return false;
+    }
+    bool may_be_unnoticed =
+        !gate->is_stale && gate_store_is_mirrored_elsewhere(&gate->store, gate->region);
+    return gate->options->wait_ns > 0 || !may_be_unnoticed;
+}
+
+/* The clients of a running region already have whatever it serves, so a wait would only stop a
+ * rolling restart. */
+static bool may_join_region(const struct gate *gate, int64_t waited_ns)
+{
+    int64_t grace_ns =
+        gate_replies_show_other_region(&gate->replies) ? ALIVE_GRACE_NS : SILENT_GRACE_NS;
+    if (gate->is_stale || is_strict(gate) || waited_ns < grace_ns) {
+        return false;
+    }
+    return gate_own_region_runs(&gate->store, &gate->replies) ||
+           gate_query_is_refused_by_own_region(gate->query);
 }
 
 /* Why waiting would only cost availability, as a clause; NULL if it may help. */
@@ -158,22 +188,43 @@ static const char *find_reason_to_start(const struct gate *gate)
                : NULL;
 }
 
+/* For `systemctl status`; "" removes it. */
+static void show_status(const char *text)
+{
+    char message[FILE_PATH_BYTES] = "STATUS=";
+    size_t length = strlen(message);
+    (void)text_clean(message + length, sizeof(message) - length, text, strlen(text));
+    service_manager_notify(message);
+}
+
 static void report_wait(const struct gate *gate, const char *obstacle, int64_t left_ns)
 {
-    char left[DURATION_TEXT_BYTES] = "";
+    char left[DURATION_TEXT_BYTES];
     char problem[ERR_TEXT_BYTES];
-    gate_query_explain(gate->query, problem);
-    bool has_problem = problem[0] != '\0' && gate_replies_count_others(&gate->replies) == 0;
+    TEXT_BUF(line);
+    strbuf_put(&line, "waiting");
     if (has_limit(gate)) {
         (void)duration_print_clock(left, left_ns);
+        STRBUF_PUT(&line, " at most ", left);
+    } else if (awaits_proof(gate) || !is_strict(gate)) {
+        strbuf_put(&line, " without a limit");
+    } else if (!gate->options->is_strict) {
+        strbuf_put(&line, " without a limit (gate.self_fence)");
     }
-    gate_print(gate->options->out, "waiting%s%s: %s%s%s%s",
-               left[0] != '\0'            ? " at most "
-               : awaits_proof(gate)       ? " without a limit"
-               : gate->options->is_strict ? ""
-                                          : " without a limit (gate.self_fence)",
-               left, obstacle, has_problem ? " (" : "", has_problem ? problem : "",
-               has_problem ? ")" : "");
+    STRBUF_PUT(&line, ": ", obstacle);
+    gate_query_explain(gate->query, problem);
+    if (problem[0] != '\0' && gate_replies_count_others(&gate->replies) == 0) {
+        STRBUF_PUT(&line, " (", problem, ")");
+    }
+    if (!has_limit(gate)) {
+        STRBUF_PUT(&line, ". If you are sure that ", gate->region,
+                   " was not failed over, run \"farshore gate release --store ",
+                   gate->options->store, "\"");
+    }
+    if (!line.has_failed) {
+        gate_print(gate->options->out, "%s", line.text);
+        show_status(line.text);
+    }
 }
 
 static bool is_running(const struct gate *gate)
@@ -184,7 +235,9 @@ static bool is_running(const struct gate *gate)
 /* Returns the obstacle that remains when the time is over; NULL if there is none. */
 static const char *await_other_regions(struct gate *gate)
 {
-    int64_t end_ns = clock_mono_ns() + gate->options->wait_ns, reminder_ns = 0;
+    int64_t began_ns = clock_mono_ns(), reminder_ns = 0;
+    int64_t end_ns =
+        began_ns + (gate->options->wait_ns > 0 ? gate->options->wait_ns : DEFAULT_WAIT_NS);
     int64_t round_ns = FIRST_ROUND_NS;
     const char *reported = NULL;
     for (;;) {
@@ -195,6 +248,12 @@ static const char *await_other_regions(struct gate *gate)
             find_reason_to_start(gate) != NULL || (now_ns >= end_ns && has_limit(gate))) {
             return obstacle;
         }
+        gate->is_released = gate_is_marked(&gate->store, GATE_MARK_RELEASED);
+        gate->joins_region = may_join_region(gate, now_ns - began_ns);
+        if (gate->is_released || gate->joins_region) {
+            return obstacle;
+        }
+        gate_query_try_own_urls(gate->query);
         if (obstacle != reported || now_ns >= reminder_ns) {
             report_wait(gate, obstacle, end_ns - now_ns);
             reported = obstacle;
@@ -269,7 +328,8 @@ static enum fs_status act(struct gate *gate, const char *obstacle, struct err *e
     obstacle = obstacle == NULL && gate->store.is_in_doubt ? GATE_DOUBT : obstacle;
     bool is_unsure = gate->store.is_foreign || gate->store.is_in_doubt;
     const char *reason = is_unsure ? NULL : find_reason_to_start(gate);
-    if (!gate->is_stale && obstacle != NULL && reason == NULL) {
+    bool is_proven = gate->is_stale && !awaits_proof(gate);
+    if (!is_proven && obstacle != NULL && reason == NULL) {
         return start_unchecked(gate, obstacle);
     }
     /* This judges erased streams by the meta state, so it must come before that is moved. */
@@ -326,6 +386,7 @@ static enum fs_status ask_and_act(struct gate *gate, struct err *err)
         return err_no_memory(err);
     }
     const char *obstacle = await_other_regions(gate);
+    show_status("");
     if (gate_query_lacks_login(gate->query)) {
         char problem[ERR_TEXT_BYTES];
         gate_query_explain(gate->query, problem);
@@ -335,6 +396,12 @@ static enum fs_status ask_and_act(struct gate *gate, struct err *err)
         return err_set(err, ST_REFUSED,
                        "the server %.255s is running: stop it, and run the gate again",
                        gate->options->name);
+    }
+    if (gate->is_released) {
+        gate_print(gate->options->out, "released by \"farshore gate release\"");
+    } else if (gate->joins_region) {
+        gate_print(gate->options->out, "most of %s is running, so the gate waits no longer",
+                   gate->region);
     }
     return act(gate, obstacle, err);
 }
@@ -387,7 +454,10 @@ enum fs_status gate_run(const struct gate_options *options, struct err *err)
         status = err_set(err, ST_REFUSED, "another gate is working on %.400s", gate.store.root);
     }
     if (status == ST_OK) {
+        /* A release counts only for the gate that was waiting when it was given. */
+        gate_set_mark(&gate.store, GATE_MARK_RELEASED, false);
         status = check_store(&gate, err);
+        gate_set_mark(&gate.store, GATE_MARK_RELEASED, false);
     }
     /* A gate that fails or is killed leaves the marks, so a fenced server stays fenced. */
     if (status == ST_OK) {
@@ -399,4 +469,27 @@ enum fs_status gate_run(const struct gate_options *options, struct err *err)
     gate_replies_end(&gate.replies);
     gate_store_end(&gate.store);
     return status;
+}
+
+enum fs_status gate_release(const char *store_dir, struct err *err)
+{
+    AUTO(gate_store_end) struct gate_store store = {0};
+    struct stat owner;
+    TRY(gate_store_locate(&store, store_dir, err));
+    AUTO(file_close_at) int lock = open(store.root, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    if (lock < 0 || fstat(lock, &owner) != 0) {
+        return err_set_errno(err, ST_IO, errno, "cannot read %.400s", store.root);
+    }
+    if (flock(lock, LOCK_SH | LOCK_NB) == 0) {
+        return err_set(err, ST_NOT_FOUND, "no gate is waiting on %.400s", store.root);
+    }
+    /* The server's user could not change what root had created there. */
+    if (geteuid() == 0) {
+        system_access_files_as(owner.st_uid, owner.st_gid);
+    }
+    bool is_set = gate_set_mark(&store, GATE_MARK_RELEASED, true);
+    system_access_files_as(geteuid(), getegid());
+    return is_set ? ST_OK
+                  : err_set(err, ST_IO, "cannot write to %.400s; run this as the server's user",
+                            store.aside);
 }

@@ -422,20 +422,21 @@ void gate_report_streams(const struct gate_store *store, const struct gate_repli
 }
 
 static const char *const mark_names[] = {[GATE_MARK_FENCED] = GATE_LINKS "/fenced",
-                                         [GATE_MARK_STOPPING] = "stopping"};
+                                         [GATE_MARK_STOPPING] = "stopping",
+                                         [GATE_MARK_RELEASED] = "released"};
 
 bool gate_is_marked(const struct gate_store *store, enum gate_mark mark)
 {
     return dir_has(store->aside, mark_names[mark]);
 }
 
-void gate_set_mark(const struct gate_store *store, enum gate_mark mark, bool is_set)
+bool gate_set_mark(const struct gate_store *store, enum gate_mark mark, bool is_set)
 {
     char path[FILE_PATH_BYTES];
     (void)PATH(path, store->aside, mark_names[mark]);
     if (!is_set) {
-        (void)unlink(path);
-    } else if (dir_make_all(store->aside)) {
-        file_close(file_create(path, O_WRONLY));
+        return unlink(path) == 0;
     }
+    AUTO(file_close_at) int fd = dir_make_all(store->aside) ? file_create(path, O_WRONLY) : -1;
+    return fd >= 0;
 }

@@ -42,13 +42,16 @@ enum fs_status gate_move_closed(const struct gate_store *store, const struct gat
 void gate_report_streams(const struct gate_store *store, const struct gate_replies *replies,
                          FILE *out);
 
-/* What a watcher leaves for the next one. A gate that lets the server start removes both. */
+/* What a process leaves for another. A gate that lets the server start removes them all. */
 enum gate_mark {
-    GATE_MARK_FENCED,   /* it has killed the server at the end of its lease */
-    GATE_MARK_STOPPING, /* it is between its SIGSTOP and its SIGKILL or SIGCONT */
+    GATE_MARK_FENCED,   /* a watcher has killed the server at the end of its lease */
+    GATE_MARK_STOPPING, /* a watcher is between its SIGSTOP and its SIGKILL or SIGCONT */
+    GATE_MARK_RELEASED, /* a person has told the waiting gate to start the server */
 };
 
 bool gate_is_marked(const struct gate_store *store, enum gate_mark mark);
-void gate_set_mark(const struct gate_store *store, enum gate_mark mark, bool is_set);
+
+/* Returns false if the disk was not changed. */
+bool gate_set_mark(const struct gate_store *store, enum gate_mark mark, bool is_set);
 
 #endif

@@ -220,11 +220,11 @@ void gate_query_connect(struct gate_query *query)
 
 /* ---- scouts ---- */
 
-static void open_scouts(struct gate_query *query)
+static void open_scouts(struct gate_query *query, size_t count)
 {
     struct login *login = &query->own_login;
-    query->scouts = login->status == ST_OK && login->url_count > 0 ? open_pool(SCOUTS) : NULL;
-    for (size_t i = 0; query->scouts != NULL && i < SCOUTS; i++) {
+    query->scouts = login->status == ST_OK && login->url_count > 0 ? open_pool(count) : NULL;
+    for (size_t i = 0; query->scouts != NULL && i < count; i++) {
         struct gate_link *link = &query->scouts->links[i];
         link->region = login->region;
         link->is_scout = link->is_queried = true;
@@ -249,12 +249,47 @@ void gate_query_scout(struct gate_query *query, bool is_allowed)
     if (is_needless) {
         query->scouts_life_ns = 0;
     } else if (is_due) {
-        open_scouts(query);
+        open_scouts(query, SCOUTS);
         /* A long outage replaces them ever more rarely. */
         int64_t last_ns = query->scouts_ns > contact->relayed_ns ? query->scouts_life_ns : 0;
         query->scouts_life_ns = last_ns > 0 ? last_ns + last_ns / 2 : FIRST_SCOUTS_NS;
         query->scouts_ns = now_ns;
     }
+}
+
+void gate_query_try_own_urls(struct gate_query *query)
+{
+    bool is_connected = false;
+    for (size_t i = 0; i < query->regions->count; i++) {
+        const struct gate_link *link = &query->regions->links[i];
+        if (link->region != NULL && is_for_own_region(query, link)) {
+            is_connected = atomic_load(&link->nats.is_up);
+        }
+    }
+    if (is_connected) {
+        close_pool(query->scouts);
+        query->scouts = NULL;
+    } else if (query->scouts == NULL) {
+        size_t url_count = query->own_login.url_count;
+        open_scouts(query, url_count < SCOUTS ? url_count : SCOUTS);
+    }
+}
+
+bool gate_query_is_refused_by_own_region(const struct gate_query *query)
+{
+    const struct nats_login *login = &query->own_login.login;
+    size_t refusals = 0;
+    for (size_t i = 0; query->scouts != NULL && i < query->scouts->count; i++) {
+        struct nats_link_status status;
+        nats_link_status(&query->scouts->links[i].nats, &status);
+        refusals += status.is_refused ? 1 : 0;
+    }
+    if (refusals == 0 || 2 * refusals < query->scouts->count) {
+        return false;
+    }
+    /* A login with a missing or damaged file is refused before any server has seen it. */
+    return nats_login_check_keys(login, 0, NULL, NULL) == ST_OK &&
+           nats_login_check_tls(login, 0, NULL) == ST_OK;
 }
 
 /* ---- pings ---- */

@@ -50,6 +50,12 @@ void gate_query_wait(struct gate_query *query, int64_t until_ns, struct gate_rep
  */
 void gate_query_scout(struct gate_query *query, bool is_allowed);
 
+/* For a gate, before each round: while the own region has no connection, try each of its URLs alone. */
+void gate_query_try_own_urls(struct gate_query *query);
+
+/* After that: do at least half of those URLs lead to a running server, which refuses the login? */
+bool gate_query_is_refused_by_own_region(const struct gate_query *query);
+
 /* server: the own one's name. is_calm: ask only the server that answered last, if the usual route
  * works; otherwise ask all, by every route. */
 void gate_query_ping(struct gate_query *query, const char *server, bool is_calm);

@@ -363,6 +363,39 @@ static bool was_placed_in(const struct gate_store *store, struct gate_name name,
     return false;
 }
 
+/* Does the last version of this stream's assignment name the region? */
+static bool is_placed_in(const struct gate_store *store, struct gate_name name, const char *region)
+{
+    size_t count = 0;
+    const struct gate_replica *last = NULL;
+    const struct gate_replica *rows =
+        gate_find(store->assigned, store->assigned_count, sizeof(*rows), name, &count);
+    for (size_t i = 0; i < count; i++) {
+        if (last == NULL || rows[i].order > last->order) {
+            last = &rows[i];
+        }
+    }
+    return last != NULL && strcmp(last->region, region) == 0;
+}
+
+static bool is_mirror_elsewhere(const struct gate_replica *row, const char *region)
+{
+    return strcmp(row->region, region) != 0 && row->origin[0] != '\0' &&
+           !own_is_copy(row->name.stream);
+}
+
+bool gate_store_is_mirrored_elsewhere(const struct gate_store *store, const char *region)
+{
+    for (size_t i = 0; i < store->assigned_count; i++) {
+        const struct gate_replica *row = &store->assigned[i];
+        if (is_mirror_elsewhere(row, region) &&
+            is_placed_in(store, (struct gate_name){row->name.account, row->origin}, region)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Earlier versions of an assignment count too, which can only make the answer true. */
 bool gate_store_may_be_failed_over(const struct gate_store *store, const char *region)
 {
@@ -370,7 +403,7 @@ bool gate_store_may_be_failed_over(const struct gate_store *store, const char *r
     for (size_t i = 0; i < store->assigned_count; i++) {
         const struct gate_replica *row = &store->assigned[i];
         bool is_here = strcmp(row->region, region) == 0;
-        if (!is_here && row->origin[0] != '\0' && !own_is_copy(row->name.stream) &&
+        if (is_mirror_elsewhere(row, region) &&
             was_placed_in(store, (struct gate_name){row->name.account, row->origin}, region)) {
             return true;
         }

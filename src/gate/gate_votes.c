@@ -49,6 +49,24 @@ enum gate_support gate_count_votes(const struct gate_store *store,
     return votes >= needed && turnout.replied > turnout.silent ? GATE_CONFIRMED : GATE_UNCONFIRMED;
 }
 
+bool gate_own_region_runs(const struct gate_store *store, const struct gate_replies *replies)
+{
+    struct turnout turnout = count_region(store, replies, replies->region);
+    return turnout.replied > 0 && turnout.replied >= turnout.silent;
+}
+
+bool gate_replies_show_other_region(const struct gate_replies *replies)
+{
+    for (size_t i = 0; i < replies->server_count; i++) {
+        const char *leader = replies->servers[i].leader;
+        if (leader[0] != '\0' && !text_equal(leader, replies->name) &&
+            gate_replies_find(replies, leader) == NULL) {
+            return true;
+        }
+    }
+    return gate_replies_count_others(replies) > 0;
+}
+
 bool gate_replies_supersede(const struct gate_store *store, const struct gate_replies *replies,
                             const struct gate_replies *earlier)
 {

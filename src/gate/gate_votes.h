@@ -26,4 +26,10 @@ enum gate_support gate_count_votes(const struct gate_store *store,
 bool gate_replies_supersede(const struct gate_store *store, const struct gate_replies *replies,
                             const struct gate_replies *earlier);
 
+/* Do at least half of the servers of the gate's own region reply? With its server they are most. */
+bool gate_own_region_runs(const struct gate_store *store, const struct gate_replies *replies);
+
+/* Does another region reply, or does a server follow a meta leader that has not replied? */
+bool gate_replies_show_other_region(const struct gate_replies *replies);
+
 #endif

@@ -26,7 +26,6 @@
 
 #define FOLDER "/etc/farshore-gate"
 #define CONFIG_FILE FOLDER "/gate.yaml"
-#define WAIT "2m"
 
 /* Then a returning server erases nothing, so it needs no gate, and its watcher fences the origins. */
 static bool is_fenced_on_return(const struct config *config)
@@ -232,10 +231,12 @@ static void put_systemd(const struct setup_gate *gate, const char *region, struc
         "# For an encrypted store, add --key-env VARIABLE or --key-file FILE.\n"
         "ExecStartPre=");
     put_command(gate, "gate", region, out);
-    strbuf_put(out, " --wait " WAIT "\n"
-                    "# This allows for --wait, and for the 65 s that servers before 2.12.4 need.\n"
-                    "# With --strict in the place of --wait, use infinity.\n"
-                    "TimeoutStartSec=5min\n");
+    strbuf_put(
+        out,
+        "\n"
+        "# A gate that cannot rule out a failover waits, and `systemctl status` shows for what.\n"
+        "TimeoutStartSec=infinity\n"
+        "NotifyAccess=exec\n");
 }
 
 static void put_watcher_unit(const struct setup_gate *gate, const char *region, struct strbuf *out)
@@ -382,7 +383,7 @@ static const char helm_gate[] =
     "              {{ $server.command | default (ternary (list \"nats-server\") list (hasPrefix \"-\" (first $server.args))) | toJson }}\n"
     "      after:\n"
     "        - $tplYamlSpread: |\n"
-    "            {{- range printf \"[/farshore/bin/farshore, gate, --wait=" WAIT ", %s, '--']\" (tpl .Values.farshore.arguments $) | fromYamlArray | reverse }}\n"
+    "            {{- range printf \"[/farshore/bin/farshore, gate, %s, '--']\" (tpl .Values.farshore.arguments $) | fromYamlArray | reverse }}\n"
     "            - {op: add, path: /spec/containers/0/command/0, value: {{ toJson . }}}\n"
     "            {{- end }}\n"
     "    config:\n"

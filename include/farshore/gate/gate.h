@@ -26,8 +26,8 @@ struct gate_options {
     const char *key;      /* of an encrypted store; NULL if none */
     const char *key_file; /* where it was read; NULL if not from a file */
     const char *pid_file; /* the server's, for the watcher; NULL if none */
-    int64_t wait_ns;      /* for the other regions */
-    bool is_strict;       /* wait for them without a limit */
+    int64_t wait_ns;      /* for the other regions; 0: without a limit if a failover is possible */
+    bool is_strict;       /* always wait for them, even if the own region runs */
     FILE *out;            /* gets a line for each finding and each change */
 };
 
@@ -37,6 +37,9 @@ enum fs_status gate_check_config(const struct config *config, const char *region
 /* Returns ST_OK if the server may start. Otherwise it must not, and err says why;
  * ST_INVALID is an error of the configuration. */
 enum fs_status gate_run(const struct gate_options *options, struct err *err);
+
+/* Tell the gate that is waiting on this store_dir to start its server. ST_NOT_FOUND: none is. */
+enum fs_status gate_release(const char *store_dir, struct err *err);
 
 /* Stay beside the server until *is_ending is set, and follow the files. It fails only at its start. */
 enum fs_status gate_watch(const struct gate_options *options,

@@ -93,4 +93,7 @@ bool gate_store_is_placed_in(const struct gate_store *store, const char *region)
 /* False if its meta state shows that no stream of this region has a mirror in another. */
 bool gate_store_may_be_failed_over(const struct gate_store *store, const char *region);
 
+/* True only if its meta state shows a stream that is now in this region, with a mirror in another. */
+bool gate_store_is_mirrored_elsewhere(const struct gate_store *store, const char *region);
+
 #endif

@@ -10,6 +10,7 @@ import json
 import os
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -355,6 +356,49 @@ def replicated(farshore):
         check_in_memory(site)
 
 
+def check_rolling_restart(site):
+    site.stop(EAST, TERM)
+    done = gate(site, EAST)
+    check("a server joins its running region", done.returncode == 0 and "most of east is running" in done.stdout, done)
+    creds = site.accounts["SYS"].creds
+    os.rename(creds, creds + ".away")
+    shutil.copy(site.accounts["SYS"].user("expired", exp=int(time.time()) - 3600), creds)
+    done = gate(site, EAST)
+    check("a refused login shows that too", done.returncode == 0 and "most of east is running" in done.stdout, done)
+    os.rename(creds + ".away", creds)
+
+
+def check_release(site):
+    release = [site.program, "gate", "release", "--store", os.path.join(site.dir, EAST)]
+    check("there is no gate to release", subprocess.run(release, env=site.env, check=False).returncode == 1)
+    creds = site.accounts["SYS"].creds
+    os.rename(creds, creds + ".away")  # its own refusal of the login must not count as a server's
+    with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+        systemd.bind(os.path.join(site.dir, "notify"))
+        systemd.settimeout(60)
+        waiting = subprocess.Popen(gate_command(site, EAST), env={**site.env, "NOTIFY_SOCKET": systemd.getsockname()})
+        site.children.append(waiting)
+        status = systemd.recv(4096).decode()
+        check("the gate tells systemd what it waits for, and how to end that",
+              status.startswith("STATUS=waiting without a limit: no other region responds") and "gate release" in status, status)
+        with contextlib.suppress(subprocess.TimeoutExpired):
+            waiting.wait(10)
+        check("it goes on waiting", waiting.poll() is None)
+        check("the release starts the server", subprocess.run(release, env=site.env, check=False).returncode == 0 and waiting.wait(60) == 0)
+        retry("the end of that status", lambda: systemd.recv(4096) == b"STATUS=")
+    os.rename(creds + ".away", creds)
+
+
+def alone(farshore):
+    """No other region runs. A rolling restart goes on, but after a restart of the whole region its gates wait for a person."""
+    with Deployment(farshore, origins=ORDERS, has_tails=False, servers=3) as site:
+        site.kill("west")
+        site.kill("arbiter")
+        check_rolling_restart(site)
+        site.kill("east")
+        check_release(site)
+
+
 if __name__ == "__main__":
-    for part in parts.select([store_unchanged, two_outages, released, stopped_run, replicated]):
+    for part in parts.select([store_unchanged, two_outages, released, stopped_run, replicated, alone]):
         part(sys.argv[1])

@@ -145,7 +145,7 @@ def waiting(farshore, image):
         for is_shared in (True, False):  # without a shared namespace, the gate is PID 1
             pod.spec["shareProcessNamespace"] = is_shared
             pod.start(SERVER)
-            pod.wait_for_log(SERVER, "waiting at most")
+            pod.wait_for_log(SERVER, "waiting without a limit")
             if is_shared:
                 pod.wait_for_log(WATCHER, "no nats-server process has the id in --pid-file")
                 for word in ("reload", "ldm"):

@@ -746,6 +746,25 @@ static void the_gate_of_a_removed_server_awaits_all_members(void **state)
     assert_true(gate_replies_are_complete(&scene->replies, false));
 }
 
+static void two_of_three_servers_are_a_running_region(void **state)
+{
+    struct scene *scene = *state;
+    (void)compare(scene);
+    assert_false(gate_own_region_runs(&scene->store, &scene->replies));
+    reply(scene, "east-2", "", "", STREAM("ORDERS", OLD, R3));
+    assert_false(gate_own_region_runs(&scene->store, &scene->replies));
+    reply(scene, "east-3", "east-1", "", STREAM("ORDERS", OLD, R3));
+    assert_true(gate_own_region_runs(&scene->store, &scene->replies));
+    assert_false(gate_replies_show_other_region(&scene->replies));
+}
+
+static void a_meta_leader_elsewhere_shows_that_another_region_runs(void **state)
+{
+    struct scene *scene = *state;
+    reply(scene, "east-2", "west-1", "", "");
+    assert_true(gate_replies_show_other_region(&scene->replies));
+}
+
 #define TEST(name) cmocka_unit_test_setup_teardown(name, begin, end)
 
 int main(void)
@@ -763,6 +782,8 @@ int main(void)
         TEST(evidence_outlasts_the_silence_of_its_server),
         TEST(half_of_the_meta_group_is_complete_during_a_rescue),
         TEST(the_gate_of_a_removed_server_awaits_all_members),
+        TEST(two_of_three_servers_are_a_running_region),
+        TEST(a_meta_leader_elsewhere_shows_that_another_region_runs),
         TEST(another_domain_supersedes_nothing),
         TEST(a_super_cluster_may_have_a_domain),
         TEST(mirrors_moves_and_the_own_region_supersede_nothing),

@@ -781,6 +781,26 @@ static void only_a_region_with_mirrors_elsewhere_can_be_failed_over(void **state
     assert_true(may_be_failed_over(scene, "west"));
 }
 
+static bool is_mirrored_elsewhere(const struct scene *scene, const char *region)
+{
+    AUTO(gate_store_end) struct gate_store store = {0};
+    assert_int_equal(gate_store_read(locate(scene, &store), NULL, NULL), ST_OK);
+    return gate_store_is_mirrored_elsewhere(&store, region);
+}
+
+static void only_the_present_primary_is_mirrored_elsewhere(void **state)
+{
+    struct scene *scene = *state;
+    meta_state = "[" ORIGIN "," MIRROR(OLD, "") "]";
+    assert_true(is_mirrored_elsewhere(scene, "east"));
+    assert_false(is_mirrored_elsewhere(scene, "west"));
+    assert_false(is_mirrored_elsewhere(scene, "arbiter"));
+    meta_state =
+        "[" ORIGIN "," MIRROR(OLD, "") "," SUCCESSOR "," MIRROR_HERE "]"; /* a switchover */
+    assert_false(is_mirrored_elsewhere(scene, "east"));
+    assert_true(is_mirrored_elsewhere(scene, "west"));
+}
+
 static bool is_unknown(const struct scene *scene)
 {
     struct gate_store store;
@@ -867,6 +887,7 @@ int main(void)
         TEST(a_gate_leaves_a_watchers_links_and_removes_its_own),
         TEST(links_that_are_left_alone_cannot_fill_the_disk),
         TEST(only_a_region_with_mirrors_elsewhere_can_be_failed_over),
+        TEST(only_the_present_primary_is_mirrored_elsewhere),
         TEST(other_configs_or_another_layout_make_the_format_unknown),
         cmocka_unit_test(the_servers_name_is_read_from_its_configuration_or_arguments),
     };
