@@ -79,7 +79,7 @@ static void take_mirror(struct gate_replies *replies, const struct gate_replica 
                                  .created_ns = stream->created_ns,
                                  .origin_created_ns = tail.origin_created_ns,
                                  .has_after_seq = has_record,
-                                 .after_seq = tail.after_seq};
+                                 .after_seq = tail_record_needed_after(&tail)};
     }
 }
 

@@ -259,7 +259,7 @@ static void take_assignment(void *context, const char *account, const char *stre
     take_hosts(store, assignment, row->region);
     row->has_tail = tail_record_read_any(json_get(assignment, "stream"), &tail);
     row->is_tail_late = tail.is_late;
-    row->after_seq = tail.after_seq;
+    row->after_seq = tail_record_needed_after(&tail);
     row->origin_created_ns = tail.origin_created_ns;
     (void)json_get_time(assignment, "created", &row->created_ns);
     if (is_journal) {

@@ -60,6 +60,8 @@ struct copying *copying_new(const struct copying_options *options)
         strbuf_init(&copying->headers, alloc_heap());
         strbuf_init(&copying->own_config, alloc_heap());
         strbuf_init(&copying->consumers, alloc_heap());
+        strbuf_init(&copying->readers, alloc_heap());
+        strbuf_init(&copying->durables, alloc_heap());
         strbuf_init(&copying->refused_folders, alloc_heap());
         strbuf_init(&copying->stranded_schedules, alloc_heap());
     }
@@ -105,6 +107,8 @@ void copying_free(struct copying *copying)
         strbuf_destroy(&copying->headers);
         strbuf_destroy(&copying->own_config);
         strbuf_destroy(&copying->consumers);
+        strbuf_destroy(&copying->readers);
+        strbuf_destroy(&copying->durables);
         strbuf_destroy(&copying->refused_folders);
         strbuf_destroy(&copying->stranded_schedules);
         system_scratch_close(&copying->refused);
@@ -444,6 +448,21 @@ static bool reads_given_up(const struct copying *copying)
            copying->record.given_up_until > 0;
 }
 
+/* Of the replicated messages, only those that the mirror dropped before a durable consumer had finished them. */
+static bool takes_replicated(struct copying *copying, const struct stream_message *message)
+{
+    if (message->seq >= copying->record.mirror_first_seq || is_expired(copying, message)) {
+        return false;
+    }
+    bool is_awaited = queue_is_awaited(json_span_buf(&copying->readers),
+                                       json_span_buf(&copying->durables), message);
+    if (!is_awaited || is_sourced(copying, message)) {
+        copying->dropped++;
+        return false;
+    }
+    return true;
+}
+
 static enum fs_status take_own(struct copying *copying, const struct stream_message *read,
                                bool is_bare, struct err *err)
 {
@@ -461,6 +480,10 @@ static enum fs_status take_own(struct copying *copying, const struct stream_mess
     if (reads_given_up(copying) && message->seq <= copying->options.successor_seq &&
         (message->seq > copying->record.given_up_until ||
          !queue_has_given_up(json_span_buf(&copying->consumers), message->seq))) {
+        return ST_OK;
+    }
+    if (copying_reads_dropped(copying) && message->seq <= copying->options.successor_seq &&
+        !takes_replicated(copying, message)) {
         return ST_OK;
     }
     struct stream_message dated = *message;
@@ -619,6 +642,8 @@ static void find_start(struct copying *copying, const struct queried_stream *own
     if (options->is_tail_mirror) {
         uint64_t start = tail_filter_start(&copying->filter, &own->state);
         copying->replicated_seq = start > 0 ? start - 1 : 0;
+    } else if (copying_reads_dropped(copying)) {
+        copying->replicated_seq = tail_record_needed_after(&copying->record);
     } else {
         copying->replicated_seq =
             copying->after_ns == 0 && !reads_given_up(copying) ? options->successor_seq : 0;
@@ -694,8 +719,11 @@ static enum fs_status begin(struct copying *copying, const struct queried_stream
     if (options->imports != NULL) {
         TRY(copying_read_heads(copying, err));
     }
+    if (copying_reads_dropped(copying)) {
+        TRY(copying_read_readers(copying, &successors->state, err));
+    }
     copying->most_bytes = bulk_payload(options->api, options->successor_region);
-    copying->by_server = copying->passed = copying->mirrored_last = 0;
+    copying->by_server = copying->passed = copying->dropped = copying->mirrored_last = 0;
     copying->max_age_ns = (int64_t)stream_config_of(json_span_buf(&copying->config)).max_age_ns;
     copying->is_compared = copying->has_skipped = false;
     copying->has_sources =
@@ -906,6 +934,7 @@ void copying_state(const struct copying *copying, struct copying_state *out)
                                   .successor_last = copying->successor_state.last_seq,
                                   .finished = copying->finished,
                                   .passed = copying->passed,
+                                  .dropped = copying->dropped,
                                   .boundary = copying->boundary,
                                   .read = copying->read};
     if (copying->index != NULL) {

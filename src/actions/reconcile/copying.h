@@ -100,6 +100,7 @@ struct copying_state {
     bool lacks_conditions;           /* as in plan_tail */
     uint64_t finished;        /* not in counts: a fenced queue's consumers acknowledged them */
     uint64_t passed;          /* not in counts: sourced jobs from before the sources' new start */
+    uint64_t dropped;         /* not in counts: the mirror had dropped them, and they are lost */
     struct boundary boundary; /* across domains */
     struct queue_progress progress; /* with what is copied now */
     bool is_progress_stale;         /* the fenced stream has to be given `progress` */

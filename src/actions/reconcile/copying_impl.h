@@ -67,6 +67,9 @@ struct copying {
     struct strbuf refused_folders;
     struct strbuf consumers; /* of an old queue, or with skips_most; for queue_is_finished() */
     uint64_t finished, passed;
+    /* For the messages that the mirror had dropped; both lists are empty if none may be copied. */
+    struct strbuf readers, durables; /* of the folders, and of the successor */
+    uint64_t dropped;                /* those that are not copied, and so are lost */
     bool is_work_queue;
     struct {
         pthread_t thread;
@@ -78,6 +81,13 @@ struct copying {
     struct queue_progress progress; /* as own_config has it, if the successor is a queue */
     int64_t newest_ns;              /* of the indexed messages */
 };
+
+/* True if the folders are read for messages that the mirror had dropped before its promotion. */
+bool copying_reads_dropped(const struct copying *copying);
+
+/* Then, after copying_read_heads(): load `readers` and `durables`. */
+enum fs_status copying_read_readers(struct copying *copying, const struct stream_state *successor,
+                                    struct err *err);
 
 /* Reads the fenced stream, its imported folders, or the successor. */
 struct copy_reader {

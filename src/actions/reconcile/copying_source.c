@@ -235,6 +235,49 @@ enum fs_status copying_read_heads(struct copying *copying, struct err *err)
     return ST_OK;
 }
 
+bool copying_reads_dropped(const struct copying *copying)
+{
+    return copying->options.imports != NULL && !copying->options.delivers &&
+           copying->record.mirror_first_seq > 0;
+}
+
+/*
+ * A copy is appended. So it would replace a subject's newer messages under a limit for each subject, and
+ * would undo a purge. A full stream's first sequence has moved too, and there it would displace others.
+ */
+static bool may_copy_dropped(const struct copying *copying, const struct stream_state *successor)
+{
+    const struct stream_config config = stream_config_of(json_span_buf(&copying->config));
+    return !config.replaces_messages && successor->first_seq <= copying->record.mirror_first_seq;
+}
+
+enum fs_status copying_read_readers(struct copying *copying, const struct stream_state *successor,
+                                    struct err *err)
+{
+    const struct stream_range range = {.stream = copying->options.successor};
+    AUTO(copy_reader_close) struct copy_reader reader = {0};
+    strbuf_reset(&copying->readers);
+    strbuf_reset(&copying->durables);
+    if (!may_copy_dropped(copying, successor)) {
+        return ST_OK;
+    }
+    struct json_out readers = json_out(&copying->readers), durables = json_out(&copying->durables);
+    struct json_list folders = json_list(json_span_text(copying->options.imports), "");
+    TRY(copy_reader_open(&reader, copying, &range, true, err));
+    json_open(&readers, NULL, '[');
+    for (size_t i = 0; json_list_object(&folders); i++) {
+        for (struct json_list rows = json_list(import_reader_head(reader.files, i), "readers");
+             json_list_object(&rows);) {
+            json_raw_span(&readers, NULL, rows.item);
+        }
+    }
+    json_close(&readers, ']');
+    json_open(&durables, NULL, '[');
+    TRY(put_awaited(copying, &durables, err));
+    json_close(&durables, ']');
+    return copying->readers.has_failed || copying->durables.has_failed ? err_no_memory(err) : ST_OK;
+}
+
 void copying_find_copies(struct copying *copying, uint64_t successor_last)
 {
     const struct tail_record *record = &copying->record;
@@ -335,11 +378,11 @@ void copying_account(const struct copying *copying, struct copying_state *out)
     out->has_holder = copying->has_mirror;
     out->has_record = copying->has_record;
     if (!copying->options.delivers) {
-        out->recovery =
-            (struct plan_recovery){.missing = tail_record_missing(&out->goal) + copying->passed,
-                                   .unknown = tail_record_unknown(&out->goal),
-                                   .is_open = tail_record_is_open(&out->goal),
-                                   .knows_no_gates = !out->goal.has_gates && !out->goal.is_imported,
-                                   .awaits_import = tail_record_awaits_import(&out->goal)};
+        out->recovery = (struct plan_recovery){
+            .missing = tail_record_missing(&out->goal) + copying->passed + copying->dropped,
+            .unknown = tail_record_unknown(&out->goal),
+            .is_open = tail_record_is_open(&out->goal),
+            .knows_no_gates = !out->goal.has_gates && !out->goal.is_imported,
+            .awaits_import = tail_record_awaits_import(&out->goal)};
     }
 }

@@ -75,7 +75,7 @@ static bool receives(struct json_span config, const char *subject)
                                               : !json_has(config, "filter_subjects");
 }
 
-static bool is_past(struct json_span consumer, uint64_t seq)
+static bool has_passed(struct json_span consumer, uint64_t seq)
 {
     bool is_so = json_u64(consumer, "ack_floor.stream_seq") >= seq;
     uint64_t first = 0, last = 0;
@@ -84,8 +84,13 @@ static bool is_past(struct json_span consumer, uint64_t seq)
          tail_read_range(list.item, &first, &last);) {
         is_so = first <= seq && seq <= last;
     }
-    /* A consumer also passes a message that has exceeded max_deliver. */
-    return is_so && json_u64(consumer, "config.max_deliver") == 0;
+    return is_so;
+}
+
+/* A consumer also passes a message that has exceeded max_deliver. */
+static bool is_past(struct json_span consumer, uint64_t seq)
+{
+    return has_passed(consumer, seq) && json_u64(consumer, "config.max_deliver") == 0;
 }
 
 /* False if the consumer may have begun after the message, and so has passed it unseen. */
@@ -131,6 +136,26 @@ bool queue_is_finished(struct json_span consumers, bool is_exclusive,
         }
     }
     return is_acked && (is_exclusive || is_passed || !is_needed);
+}
+
+bool queue_is_awaited(struct json_span readers, struct json_span durables,
+                      const struct stream_message *message)
+{
+    for (struct json_list names = json_list(durables, ""); json_list_object(&names);) {
+        bool is_needed = false, is_passed = false;
+        for (struct json_list rows = json_list(readers, ""); json_list_object(&rows);) {
+            if (has_name(rows.item, json_get(names.item, "name"))) {
+                is_needed =
+                    is_needed || (receives(json_get(rows.item, "config"), message->subject) &&
+                                  began_before(rows.item, message));
+                is_passed = is_passed || has_passed(rows.item, message->seq);
+            }
+        }
+        if (is_needed && !is_passed) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool queue_has_given_up(struct json_span consumers, uint64_t seq)

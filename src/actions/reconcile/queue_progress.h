@@ -34,6 +34,10 @@ enum fs_status queue_progress_store(const struct queue_progress *progress, struc
 bool queue_is_finished(struct json_span consumers, bool is_exclusive,
                        const struct stream_message *message);
 
+/* Was one of the durables, by name, still to finish the message? readers are from the heads of gate exports. */
+bool queue_is_awaited(struct json_span readers, struct json_span durables,
+                      const struct stream_message *message);
+
 /* Does one of those consumers, from the head of a gate export, list the job as given up? */
 bool queue_has_given_up(struct json_span consumers, uint64_t seq);
 

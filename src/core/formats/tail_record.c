@@ -173,6 +173,8 @@ bool tail_record_parse(struct json_span object, struct tail_record *out)
         {"after_seq", JSON_AS_U64(struct tail_record, after_seq)},
         {"gap_seq", JSON_AS_U64(struct tail_record, gap_seq)},
         {"given_up_until", JSON_AS_U64(struct tail_record, given_up_until)},
+        {"origin_first_seq", JSON_AS_U64(struct tail_record, origin_first_seq)},
+        {"mirror_first_seq", JSON_AS_U64(struct tail_record, mirror_first_seq)},
         {"lost_at_least", JSON_AS_U64(struct tail_record, lost_at_least)},
         {"origin_created", JSON_AS_TIME(struct tail_record, origin_created_ns)},
         {"gates", JSON_AS_BOOL(struct tail_record, has_gates)},
@@ -236,6 +238,10 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
     }
     if (record->given_up_until > 0) {
         json_uint(&json, "given_up_until", record->given_up_until);
+    }
+    if (record->mirror_first_seq > 0) {
+        json_uint(&json, "origin_first_seq", record->origin_first_seq);
+        json_uint(&json, "mirror_first_seq", record->mirror_first_seq);
     }
     if (record->origin_created_ns > 0) {
         json_time(&json, "origin_created", record->origin_created_ns);
@@ -317,6 +323,12 @@ enum fs_status tail_record_close(struct json_span mirror_config, struct strbuf *
 }
 
 /* ---- what was read ---- */
+
+uint64_t tail_record_needed_after(const struct tail_record *record)
+{
+    return record->origin_first_seq > 0 ? smaller(record->origin_first_seq - 1, record->after_seq)
+                                        : record->after_seq;
+}
 
 bool tail_record_covers(const struct tail_record *record, uint64_t seq)
 {

@@ -356,6 +356,29 @@ def replicated(farshore):
         check_in_memory(site)
 
 
+def dropped(farshore):
+    """The mirror keeps only 5 messages. Of the older ones, a consumer waits for three, and the owner has deleted one."""
+    with Deployment(farshore, origins={"LOG": {"subjects": ["log.>"]}}, has_tails=False) as site:
+        site.add_consumer("LOG", "packer", filter_subject="log.new")
+        site.ask("STREAM.UPDATE.LOG_MIRROR", {**site.info("LOG_MIRROR")["config"], "max_msgs": 5})
+        site.publish("log.new", ["a", "deleted", "b", "c"], "east")
+        site.publish("log.seen", ["unread"] * 4, "east")
+        site.publish("log.new", TAIL[:5], "east")
+        site.ask("STREAM.MSG.DELETE.LOG", {"seq": 2}, "east")
+        site.wait_until_mirrored()
+        time.sleep(SAMPLE_S)
+        site.wait_until_saved()
+        site.lose("east")
+        fail_over(site, waive=["G25", "G25:*"])
+        pass_gates(site)
+        start_cut_off(site, "log.>")
+        for _ in range(2):
+            result = site.act("reconcile", *export(site), retry_on=AFTER_RESTART)
+            messages = [json.loads(text) for text in site.payloads("LOG")]
+            check("what the consumer waited for is back once", messages == [*TAIL[:5], "a", "b", "c"], (messages, result))
+            check("the other four are counted as lost", "4 left out, the mirror had dropped" in json.dumps(result), result)
+
+
 def check_rolling_restart(site):
     site.stop(EAST, TERM)
     done = gate(site, EAST)
@@ -395,10 +418,11 @@ def alone(farshore):
         site.kill("west")
         site.kill("arbiter")
         check_rolling_restart(site)
-        site.kill("east")
+        for name in list(site.running):
+            site.stop(name)
         check_release(site)
 
 
 if __name__ == "__main__":
-    for part in parts.select([store_unchanged, two_outages, released, stopped_run, replicated, alone]):
+    for part in parts.select([store_unchanged, two_outages, released, stopped_run, replicated, dropped, alone]):
         part(sys.argv[1])

@@ -60,7 +60,10 @@ struct tail_record {
     bool has_gates;            /* the failover counted on gates to set the origin's files aside */
     bool has_earlier;          /* the promoted mirror is known to have had all up to after_seq */
     uint64_t given_up_until;   /* the new queue may lack the given-up jobs up to this one; or 0 */
-    bool is_drained;           /* an evacuation read the fenced origin up to imported_seq */
+    /* The mirror began at mirror_first_seq, although the origin began earlier, at origin_first_seq. Both
+     * are 0 unless the mirror had dropped messages in this way, as it does under a lower limit. */
+    uint64_t origin_first_seq, mirror_first_seq;
+    bool is_drained; /* an evacuation read the fenced origin up to imported_seq */
 
     /* Set by reconcile. */
     bool is_reconciled;    /* a run has copied all that it was given */
@@ -127,6 +130,9 @@ bool tail_record_has_folder(const struct tail_record *record, const char *server
 
 /* Note that the tail mirror supplied these sequences. Nothing changes if last_seq is smaller. */
 void tail_record_add_mirrored(struct tail_record *record, uint64_t first_seq, uint64_t last_seq);
+
+/* A reconcile needs no message of a folder up to this sequence, except a queue's given-up jobs. */
+uint64_t tail_record_needed_after(const struct tail_record *record);
 
 /* True if a reconcile has read the message of this sequence. */
 bool tail_record_covers(const struct tail_record *record, uint64_t seq);

@@ -159,6 +159,8 @@ static void describe_copy(struct step_ctx *ctx, const struct copying_state *stat
         append_left_out(
             ctx, state->passed,
             "jobs from before the opt_start_seq of their source, which must send them again");
+        append_left_out(ctx, state->dropped,
+                        "the mirror had dropped them, and they stay in the set-aside folders");
     }
     if (step_is_across_domains(ctx) && !state->boundary.is_recorded) {
         step_append(ctx, "; by their timestamps, the streams differ after message %" PRIu64,

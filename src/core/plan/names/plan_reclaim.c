@@ -20,6 +20,7 @@
  */
 #include <string.h>
 
+#include "core/health/mirrors/origin_break.h"
 #include "core/plan/limits/plan_space.h"
 #include "core/plan/mirrors/plan_quiet.h"
 #include "core/plan/moves/plan_move_copy.h"
@@ -65,6 +66,48 @@ static const char *sole_consumer(const struct model *model, const struct stream_
                : row->name;
 }
 
+static bool is_lower_limit(const struct plan_raws *raws, const char *name)
+{
+    int64_t own = plan_read_number(raws->own, name), copy = plan_read_number(raws->copy, name);
+    return copy > 0 && (own <= 0 || copy < own);
+}
+
+static bool is_at_lower_limit(const struct plan_raws *raws, const struct stream_row *mirror)
+{
+    int64_t max_bytes = plan_read_number(raws->copy, "max_bytes");
+    bool is_at_msgs = is_lower_limit(raws, "max_msgs") &&
+                      mirror->msgs >= plan_read_number(raws->copy, "max_msgs");
+    bool is_near_bytes =
+        is_lower_limit(raws, "max_bytes") && mirror->bytes >= max_bytes - max_bytes / 10;
+    return is_at_msgs || is_near_bytes || is_lower_limit(raws, "max_age") ||
+           is_lower_limit(raws, "max_msgs_per_subject");
+}
+
+/*
+ * Had the mirror dropped messages that the origin kept? A later first sequence alone does not show
+ * that, because the origin's sample may be older, and its own limits may have removed them since.
+ */
+static bool has_dropped_oldest(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                               const struct stream_row *origin, const struct stream_row *mirror)
+{
+    const struct plan_raws raws = plan_raws_of(ctx, stream);
+    bool is_plain_copy =
+        has_retention(stream, "limits") && !stream->is_partial && !stream->is_promoted &&
+        mirror->mirror != ROW_NONE &&
+        origin_break_of(ctx->model, &ctx->model->mirrors[mirror->mirror]) < ORIGIN_THROWN_BACK;
+    bool begins_later =
+        origin->msgs > 0 && origin->first_seq > 0 && origin->first_seq < mirror->first_seq;
+    if (!is_plain_copy || !begins_later || raws.own == NULL || raws.copy == NULL) {
+        return false;
+    }
+    const struct stream_config own = stream_config_of_text(raws.own);
+    bool expires = own.max_age_ns > 0 || own.allow_msg_ttl;
+    bool displaces = own.replaces_messages || plan_read_number(raws.own, "max_msgs") > 0 ||
+                     plan_read_number(raws.own, "max_bytes") > 0;
+    bool is_sample_behind = origin->last_seq < mirror->last_seq;
+    return is_at_lower_limit(&raws, mirror) || !(expires || (displaces && is_sample_behind));
+}
+
 static void put_positions(struct plan_ctx *ctx, const struct plan_stream *stream,
                           struct json_out *out)
 {
@@ -80,6 +123,11 @@ static void put_positions(struct plan_ctx *ctx, const struct plan_stream *stream
         int64_t later = wide_signed(origin->last_seq) - wide_signed(settled);
         json_int(out, "lost_at_least", wide_clamp(later, 0, wide_count(origin->msgs)));
         json_int(out, "origin_created_ns", origin->created_ns);
+    }
+    const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
+    if (origin != NULL && mirror != NULL && has_dropped_oldest(ctx, stream, origin, mirror)) {
+        json_uint(out, "origin_first_seq", origin->first_seq);
+        json_uint(out, "mirror_first_seq", mirror->first_seq);
     }
     json_uint(out, "first_seq", plan_first_copied(ctx, stream, plan_raws_of(ctx, stream).own));
     /* Both let the run leave messages out, so they need a sample from the time of the outage. */
@@ -763,6 +811,9 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
 const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream)
 {
     uint64_t given_up_until = plan_recorded(stream, HOLES_LEFT_UNTIL);
+    uint64_t mirror_first_seq = plan_recorded(stream, "mirror_first_seq");
+    bool lacks_earlier = stream->naming.has_skipped || stream->is_partial || given_up_until > 0 ||
+                         mirror_first_seq > 0;
     const struct tail_record record = {
         .after_seq = plan_recorded(stream, "settled_seq"),
         .gap_seq = plan_recorded(stream, PLAN_COPIES "." PLAN_GAP_SEQ),
@@ -770,8 +821,10 @@ const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream
         .origin_created_ns = wide_signed(plan_recorded(stream, "origin_created_ns")),
         .has_gates = stream->naming.tail == PLAN_TAIL_GATE,
         .given_up_until = given_up_until,
+        .origin_first_seq = plan_recorded(stream, "origin_first_seq"),
+        .mirror_first_seq = mirror_first_seq,
         .is_drained = stream->naming.is_drained,
-        .has_earlier = !stream->naming.has_skipped && !stream->is_partial && given_up_until == 0};
+        .has_earlier = !lacks_earlier};
     struct strbuf text;
     strbuf_init(&text, plan->alloc);
     tail_record_put(&record, &text);

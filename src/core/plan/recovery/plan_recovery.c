@@ -96,7 +96,8 @@ static const char *find_mismatch(const struct plan_ctx *ctx, const struct plan_s
     const struct stream_row *successor =
         plan_row_named(ctx->model, stream->account, stream->origin);
     int64_t created_ns = tail->record.origin_created_ns;
-    bool is_same_tail = folder->after_seq > 0 && folder->after_seq == tail->record.after_seq &&
+    bool is_same_tail = folder->after_seq > 0 &&
+                        folder->after_seq == tail_record_needed_after(&tail->record) &&
                         folder->newest_ns > created_ns;
     if (mqtt_is_handshake(stream->origin)) {
         return "it holds MQTT handshakes that have ended";
@@ -143,12 +144,12 @@ static void add_finished(struct plan_finished *all, const struct plan_import *fo
 
 /*
  * A folder that was set aside during the failover counts all messages of its stream. The run reads those after
- * the replicated ones, and the earlier ones only for a queue's jobs that were given up.
+ * the replicated ones, and the earlier ones only if the mirror had dropped them, or they are given-up jobs.
  */
 static uint64_t count_unreplicated(const struct tail_record *record,
                                    const struct plan_import *folder)
 {
-    uint64_t after_seq = record->given_up_until > 0 ? 0 : record->after_seq;
+    uint64_t after_seq = record->given_up_until > 0 ? 0 : tail_record_needed_after(record);
     uint64_t later = folder->last_seq > after_seq ? folder->last_seq - after_seq : 0;
     return folder->messages < later ? folder->messages : later;
 }

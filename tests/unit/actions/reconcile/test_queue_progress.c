@@ -60,9 +60,30 @@ static void passing_a_message_is_not_always_an_acknowledgement(void **state)
     assert_string_equal(finished("[" ROW("x", "\"opt_start_seq\":4", "[1,5]") "]", false), "45");
 }
 
+static bool is_awaited(const char *readers, uint64_t seq)
+{
+    const struct stream_message message = {.seq = seq, .at_ns = 1, .subject = "a"};
+    return queue_is_awaited(json_span_text(readers), json_span_text("[{\"name\":\"x\"}]"),
+                            &message);
+}
+
+static void a_dropped_message_is_awaited_only_by_a_durable_that_had_not_passed_it(void **)
+{
+    const char *replicas = "[" ROW("x", "", "[1,1]") "," ROW("x", "", "[1,2],[4,4]") "]";
+    assert_false(is_awaited(replicas, 2));
+    assert_true(is_awaited(replicas, 3));
+    assert_false(is_awaited(replicas, 4));
+    assert_false(is_awaited("", 3));
+    assert_false(is_awaited("[" ROW("ephemeral", "", "") "]", 3));
+    assert_false(is_awaited("[" ROW("x", "\"filter_subject\":\"b\"", "") "]", 3));
+    assert_false(is_awaited("[" ROW("x", "\"opt_start_seq\":4", "") "]", 3));
+    assert_false(is_awaited("[" ROW("x", "\"max_deliver\":3", "[1,6]") "]", 3));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_dropped_message_is_awaited_only_by_a_durable_that_had_not_passed_it),
         cmocka_unit_test(one_replica_acknowledges_for_all),
         cmocka_unit_test(every_consumer_of_an_interest_stream_counts_if_it_receives_the_subject),
         cmocka_unit_test(passing_a_message_is_not_always_an_acknowledgement),

@@ -167,6 +167,37 @@ static int end(void **state)
     return plan_world_end(state);
 }
 
+/* The origin has the messages from 11 to 100, and its mirror those from 81 to 90. */
+static struct tail_record plan_with_short_mirror(const char *config, const char *mirror_config)
+{
+    struct tail_record record;
+    put_pair("X", config, "X_M", mirror_config, 11);
+    put_stream("X_M", 3, 81, 90);
+    kill_primary();
+    make(VERB_FAILOVER, true);
+    assert_true(
+        tail_record_parse(json_span_text(value_of("mirror.X_M", PLAN_TAIL_RECORD)), &record));
+    return record;
+}
+
+static void the_record_has_what_a_mirror_with_a_lower_limit_had_dropped(void **)
+{
+    const struct tail_record record = plan_with_short_mirror(
+        ORIGIN("X", LIMITS ",\"max_msgs\":1000"), MIRROR_WITH("\"max_msgs\":10"));
+    assert_int_equal(record.after_seq, 90);
+    assert_int_equal(record.mirror_first_seq, 81);
+    assert_int_equal(tail_record_needed_after(&record), 10);
+    assert_false(record.has_earlier); /* so no failback deletes its folders */
+}
+
+static void what_has_expired_in_the_mirror_was_not_dropped(void **)
+{
+    const struct tail_record record = plan_with_short_mirror(
+        ORIGIN("X", LIMITS ",\"max_age\":1000"), MIRROR_WITH("\"max_age\":1000"));
+    assert_int_equal(record.mirror_first_seq, 0);
+    assert_int_equal(tail_record_needed_after(&record), 90);
+}
+
 static void publishers_come_first_and_the_origin_gets_its_own_config(void **state)
 {
     (void)state;
@@ -1635,6 +1666,8 @@ int main(void)
     const struct CMUnitTest tests[] = {
         TEST(a_reclaim_reports_what_the_origin_was_seen_to_have),
         cmocka_unit_test(the_cancel_command_quotes_the_name_for_a_shell),
+        TEST(the_record_has_what_a_mirror_with_a_lower_limit_had_dropped),
+        TEST(what_has_expired_in_the_mirror_was_not_dropped),
         TEST(publishers_come_first_and_the_origin_gets_its_own_config),
         TEST(the_subjects_are_free_before_a_promotion_by_restore),
         TEST(dns_does_not_wait_for_a_copy),
