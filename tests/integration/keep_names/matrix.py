@@ -312,7 +312,11 @@ class Trial:
             return
         cases = [case for case in cases if case.name not in self.left_out]
         named = self.compare_all("failback", cases, before, "east")
+        # The observer gives a mirror its origin's new limits, if one of them was raised.
+        updated = {case.name: f"west with max_bytes {case.update['max_bytes'] or -1}" for case in cases if "max_bytes" in case.update}
         for name, now in lab.copies(cases).items():
+            if name in updated and now.get("mirror") == updated[name]:
+                copies[name].pop("mirror", None)
             self.judge("failback", name, [Difference(kind, f"it was in {region}, and is {'in ' + now[kind] if kind in now else 'missing'}")
                                           for kind, region in copies[name].items() if now.get(kind) != region])
         self.drain_all(cases, before, named)
