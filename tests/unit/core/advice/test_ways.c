@@ -86,7 +86,8 @@ static void two_dead_servers_are_evacuated_after_the_hold(void **state)
     lose_two_servers(25);
     assert_string_equal(command(), "plan evacuate");
     assert_in_range(step().left_ns, 30 * NS_PER_S, 40 * NS_PER_S);
-    assert_non_null(strstr(step().cost, "an evacuation would lose "));
+    assert_non_null(strstr(step().cost, "an evacuation would likely lose "));
+    assert_non_null(strstr(step().cost, " and rising if only cut off)"));
     pass(45);
     assert_string_equal(step().text, "evacuate to rg2, unless you can start the missing servers of "
                                      "rg1: stream ORDERS in rg1 has no leader");
