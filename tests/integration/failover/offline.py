@@ -16,6 +16,8 @@ from checks import retry
 from night import FARSHORE, MESSAGES, STREAMS, Night, check, guard
 from servers import KILL
 
+NAME = "east-west-arbiter"  # what `config init` calls the deployment
+
 
 class Crash(Night):
     def init(self):
@@ -50,13 +52,13 @@ def first_line(plan, text):
 
 def lose_east_with_refusals(nats):
     nats.init()
-    alive = nats.run_offline("offline east 1", "--assert-death", "a guess", "--for", "4s")
+    alive = nats.run_offline(f"offline {NAME} east 1", "--assert-death", "a guess", "--for", "4s")
     check("a running region is not flagged", alive.returncode == 3 and not nats.flagged(), alive)
 
     system = nats.accounts["SYS"]
     unlimited, system.creds = system.creds, system.user("limited", deny_publish=["$SYS.SERVER.*.SHUTDOWN"])
     nats.lose_east(KILL)
-    early = nats.run_offline("offline east 1", "--for", "3s")
+    early = nats.run_offline(f"offline {NAME} east 1", "--for", "3s")
     check("a region is not flagged during the hold", early.returncode == 3 and not nats.flagged(), early)
     with nats.start_plan() as plan:
         line = first_line(plan, "farshore run offline")
@@ -75,7 +77,7 @@ def shell():
         lose_east_with_refusals(nats)
         dry = nats.plan("offline")
         check("the plan of offline is GO, and flags nothing", dry["exit_code"] == 0 and not nats.flagged(), dry)
-        wrong = nats.run_offline("offline east 2", "--for", "9s")
+        wrong = nats.run_offline(f"offline {NAME} east 2", "--for", "9s")
         check("a wrong phrase flags nothing", wrong.returncode == 3 and "G11" in wrong.stdout and not nats.flagged(), wrong)
 
         with nats.start_plan() as plan:
@@ -98,7 +100,7 @@ def waiting_run():
         waivers = ["G25", "G33:BILLING/ORDERS", "G4"]
         words = [FARSHORE, "--config", nats.config, "run", "failover", "--streams", "BILLING/ORDERS", "--reason", "a test", "--json",
                  *("--waive=" + waiver for waiver in waivers),
-                 "--confirm", "failover west 1 accept-unknown delete-origins waive G4,G25,G33:ORDERS"]
+                 "--confirm", f"failover {NAME} west 1 accept-unknown delete-origins waive G4,G25,G33:ORDERS"]
         with subprocess.Popen(words, env=nats.env, text=True, stdout=subprocess.PIPE, stderr=subprocess.PIPE) as run:
             nats.shell(first_line(run, "farshore run offline").strip())
             end = json.loads(run.communicate(timeout=120)[0].splitlines()[-1])
@@ -127,7 +129,7 @@ def console():
             screen.press("Escape")
             screen.command("offline")
             screen.wait("type the phrase first")
-            screen.submit("offline east 1")
+            screen.submit(f"offline {NAME} east 1")
             screen.wait(r"offline east by \S+ is DONE")
             screen.press("Escape")
             screen.command("failover waive G23:ORDERS/JOBS" + "".join(f",G33:{row[0]}/{row[1]}" for row in STREAMS))
