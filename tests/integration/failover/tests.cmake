@@ -1,6 +1,6 @@
 fs_lab_test(accounts accounts.py RUNS farshore DEFAULT asan)
 fs_lab_test(failover failover.py RUNS farshore stop_at PARTS DEFAULT release:kill EXTENDED release:restore@2.9)
-fs_lab_test(names names.py RUNS farshore stop_at DEFAULT release)
+fs_lab_test(names names.py RUNS farshore stop_at)
 fs_lab_test(night night.py RUNS farshore PARTS DEFAULT release:from_the_servers)
 fs_lab_test(offline offline.py RUNS farshore PARTS DEFAULT release:waiting_run)
 fs_lab_test(old_evidence old_evidence.py RUNS farshore PARTS DEFAULT release:raised_limits EXTENDED tsan:dead_observer tsan:last_moment)

@@ -1,1 +1,1 @@
-fs_lab_test(setup_erase_removed erase_removed.py RUNS farshore DEFAULT release)
+fs_lab_test(setup_erase_removed erase_removed.py RUNS farshore)

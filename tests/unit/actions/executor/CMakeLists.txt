@@ -17,7 +17,7 @@ fs_test(run_kube WRAP journal_outcome journal_end journal_value api_pass kube_ca
 fs_test(run_pace WRAP api_delay_ns journal_outcome journal_end)
 fs_test(run_slow WRAP api_read api_change api_stretch journal_outcome journal_end journal_value
         nanosleep clock_mono_ns)
-fs_test(killed_plans SUPPORT actions/sim_run actions/sim_servers core/world ONE_THREAD
+fs_test(killed_plans SLOW_UNDER_ASAN SUPPORT actions/sim_run actions/sim_servers core/world ONE_THREAD
         WRAP api_read api_send api_change api_replace_stream api_route_to stream_reader_open stream_reader_next stream_reader_close
         stream_reader_count nanosleep clock_mono_ns step_copy_all step_save_conflicts step_purge_urgent_names
         copying_new copying_free copying_state journal_value)

@@ -1,6 +1,6 @@
 fs_test(model SUPPORT core/world)
 fs_test(model_contact SUPPORT core/mirror_world core/world)
-fs_test(model_forget SUPPORT core/world)
+fs_test(model_forget SLOW_UNDER_ASAN SUPPORT core/world)
 fs_test(model_meta SUPPORT core/world)
 fs_test(model_mirrors SUPPORT core/mirror_world core/world)
 fs_test(model_regions SUPPORT core/world)

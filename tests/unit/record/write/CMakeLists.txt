@@ -1,4 +1,4 @@
-fs_test(recorder TIMEOUT 180 WRAP fdatasync LIBS record_world PkgConfig::ZSTD)
+fs_test(recorder SLOW_UNDER_ASAN TIMEOUT 180 WRAP fdatasync LIBS record_world PkgConfig::ZSTD)
 fs_test(retain TIMEOUT 180 LIBS record_world PkgConfig::ZSTD)
 
 # Killed at random moments by record_kill.

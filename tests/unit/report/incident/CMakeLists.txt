@@ -1,5 +1,5 @@
 fs_test(export GOLDEN export SUPPORT report/story report/world dns_names LIBS PkgConfig::CJSON)
-fs_test(export_calm ONE_THREAD TIMEOUT 180 SUPPORT report/story report/world dns_names)
+fs_test(export_calm SLOW_UNDER_ASAN ONE_THREAD TIMEOUT 180 SUPPORT report/story report/world dns_names)
 fs_test(export_film ONE_THREAD SUPPORT report/story report/world dns_names LIBS PkgConfig::CJSON)
 fs_test(export_kube GOLDEN export SUPPORT kube_pair report/story report/world dns_names ui/golden)
 fs_test(export_lines SUPPORT report/world dns_names LIBS PkgConfig::CJSON)

@@ -7,15 +7,15 @@ fs_test(main_screen SUPPORT dns_names ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(panels SUPPORT ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(replay_golden GOLDEN ui SUPPORT ui/charted ui/golden ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(replay_view SUPPORT ui/charted ui/world LIBS PkgConfig::UTF8PROC)
-fs_test(saved TIMEOUT 300 SUPPORT dns_names ui/world LIBS PkgConfig::UTF8PROC)
+fs_test(saved SLOW_UNDER_ASAN TIMEOUT 300 SUPPORT dns_names ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(service GOLDEN ui SUPPORT ui/colour ui/frame ui/golden ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(sizes SLOW_UNDER_ASAN TIMEOUT 300 SUPPORT dns_names ui/charted ui/frame ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(streams GOLDEN ui SUPPORT ui/frame ui/golden ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(bell SUPPORT ui/world LIBS PkgConfig::UTF8PROC)
-fs_test(mouse SUPPORT ui/world LIBS PkgConfig::UTF8PROC)
+fs_test(mouse SLOW_UNDER_ASAN SUPPORT ui/world LIBS PkgConfig::UTF8PROC)
 fs_test(applications_page GOLDEN ui LIBS PkgConfig::UTF8PROC
         SUPPORT core/applications_world core/names_world core/world ui/golden)
-fs_test(list_keys GOLDEN large SUPPORT core/large_world ui/frame ui/golden WRAP term_yank
+fs_test(list_keys SLOW_UNDER_ASAN GOLDEN large SUPPORT core/large_world ui/frame ui/golden WRAP term_yank
         LIBS PkgConfig::UTF8PROC)
 fs_test(two_regions_golden GOLDEN ui LIBS PkgConfig::UTF8PROC
         SUPPORT core/plan_world core/world ui/colour ui/golden)

@@ -1,2 +1,2 @@
-fs_test(harm SUPPORT core/names_world core/world)
+fs_test(harm SLOW_UNDER_ASAN SUPPORT core/names_world core/world)
 fs_test(still_down SUPPORT core/applications_world core/names_world core/world)
