@@ -339,18 +339,21 @@ static enum fs_status act(struct gate *gate, const char *obstacle, struct err *e
                    reason);
         return ST_OK;
     }
-    if (!gate->is_stale) {
+    if (gate->is_stale) {
+        /* The wait may have been long. A server that has started since would go on writing to the
+         * moved files. */
+        TRY(refuse_users(gate, true, err));
+        gate_report_streams(&gate->store, &gate->replies, gate->options->out);
+        TRY(set_aside(gate, err));
+    } else {
         gate_print(gate->options->out,
                    "no stream of this server was superseded; the server may start");
-        return ST_OK;
     }
-    /* The wait may have been long. A server that has started since would go on writing to the moved
-     * files. */
-    if (refuse_users(gate, true, err) != ST_OK) {
-        return ST_REFUSED;
+    /* A run may yet delete such a stream, before the server has started or a mirror has read it. */
+    if (gate_may_have_stranded(&gate->store, &gate->replies)) {
+        tend_links(gate, false);
     }
-    gate_report_streams(&gate->store, &gate->replies, gate->options->out);
-    return set_aside(gate, err);
+    return ST_OK;
 }
 
 const char *gate_find_other_region(const struct gate_store *store,

@@ -17,6 +17,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "farshore/core/formats/own_names.h"
 #include "gate_votes.h"
 
 struct replicas {
@@ -297,4 +298,28 @@ bool gate_compare(struct gate_store *store, const struct gate_replies *replies)
     bool is_stale = count_supported(store, replies, GATE_UNCONFIRMED) > 0;
     store->is_proven = is_stale && is_confirmed;
     return is_stale;
+}
+
+static bool has_running_leader(const struct gate_replies *replies, const struct gate_stream *stream)
+{
+    struct replicas running =
+        find_running(replies, (struct gate_name){stream->account, stream->name});
+    for (size_t i = 0; i < running.count; i++) {
+        if (running.rows[i].has_leader) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool gate_may_have_stranded(const struct gate_store *store, const struct gate_replies *replies)
+{
+    for (size_t i = 0; i < store->stream_count; i++) {
+        const struct gate_stream *stream = &store->streams[i];
+        bool is_own = own_is_lock(stream->name) || own_is_copy(stream->name);
+        if (stream->fate == GATE_CURRENT && !is_own && !has_running_leader(replies, stream)) {
+            return gate_store_may_be_failed_over(store, replies->region);
+        }
+    }
+    return false;
 }

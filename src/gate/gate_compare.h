@@ -18,4 +18,10 @@
  */
 bool gate_compare(struct gate_store *store, const struct gate_replies *replies);
 
+/*
+ * After gate_compare(): does the store keep a stream that has no leader, in a region that can be
+ * failed over? Only this disk may then have its newest messages.
+ */
+bool gate_may_have_stranded(const struct gate_store *store, const struct gate_replies *replies);
+
 #endif

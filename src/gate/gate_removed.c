@@ -175,6 +175,15 @@ static enum fs_status judge_unidentified(struct gate_judging *judging,
     return status;
 }
 
+/* A server stores the origin's assignment before it applies that, and may learn of the delete first. */
+static bool is_closed(const struct gate_store *live, const struct gate_stream *stream)
+{
+    char folder[2 * FILE_PATH_BYTES];
+    (void)snprintf(folder, sizeof(folder), "%s/%s/streams/%s", live->root, stream->account,
+                   stream->name);
+    return dir_has(folder, "msgs") && !dir_has(folder, "meta.inf");
+}
+
 /* The server's meta state is newer than these links, because the gate has set the old one aside. */
 static enum fs_status judge_fenced_origin(struct gate_judging *judging,
                                           const struct gate_store *live, const char *const *names,
@@ -200,8 +209,8 @@ static enum fs_status judge_fenced_origin(struct gate_judging *judging,
         report_origin(judging, &stream, live->aside);
     } else if (identity == GATE_IS_UNKNOWN) {
         TRY(gate_move_folder(live, &stream, folder, true, err));
-    } else if (identity == GATE_IS_OTHER && judging->before_ns > 0) {
-        /* The server has the origin again, and the watcher's own links or the next gate protect it. */
+    } else if (identity == GATE_IS_OTHER && judging->before_ns > 0 && !is_closed(live, &stream)) {
+        /* The server has opened the origin, so the watcher's own links or the next gate protect it. */
         path_parent(path, folder);
         TRY(dir_remove_tree(path, path_name(folder), err));
     }

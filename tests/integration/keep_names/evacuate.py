@@ -37,9 +37,9 @@ PAIR = {name: STREAMS[name] for name in ("ORDERS", "JOBS")}
 
 
 class Sick(Incident):
-    def __init__(self, *programs, origins=None):
+    def __init__(self, *programs, origins=None, has_watchers=True):
         super().__init__(*programs, origins=origins, has_tails=False, has_arbiter=False)
-        for name in self.regions["east"]:
+        for name in self.regions["east"] * has_watchers:
             watch(self, name)
 
     def server_config(self, region, name):

@@ -8,6 +8,7 @@
  *        With FS_STOP_HOLD, a fifo, the thread waits there until somebody has opened and closed it; else
  *        the process is killed.
  *        FS_PAUSE_TEXT and the fifo FS_PAUSE_HOLD hold the thread before another line, or before the same.
+ *        Each line with that text is held, for as long as the fifo exists.
  *        With FS_CLOCK_OFF_S, the process also reads a wall clock that is so many seconds ahead.
  * Rules: nothing of it is in the product. The first such write counts, or the one after FS_STOP_SKIP of them.
  *        With FS_STOP_AFTER, only the writes after the first one that has that text count.

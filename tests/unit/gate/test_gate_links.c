@@ -523,10 +523,13 @@ static void without_a_watcher_an_export_finds_such_an_origin(void **state)
     assert_true(has_block(scene, KEPT "stream/msgs/2.blk"));
 }
 
-static void the_links_of_an_origin_that_stays_fenced_are_released(void **state)
+static void the_links_of_a_fenced_origin_stay_until_its_server_opens_it(void **state)
 {
     struct scene *scene = *state;
     pass_gate_after_promotion(scene);
+    (void)judge(scene, true); /* the server has stored the assignment, and not applied it */
+    assert_true(has_block(scene, "set-aside/fenced/SHOP/ORDERS/*/stream/msgs/2.blk"));
+    put(scene, ORDERS "/meta.inf", "{}");
     (void)judge(scene, false);
     assert_true(has_block(scene, "set-aside/fenced/SHOP/ORDERS/*/stream/msgs/2.blk"));
     (void)judge(scene, true);
@@ -871,7 +874,7 @@ int main(void)
         TEST(an_interrupted_judgement_keeps_the_raft_log_with_its_stream),
         TEST(an_origin_that_is_deleted_while_its_server_starts_is_set_aside),
         TEST(without_a_watcher_an_export_finds_such_an_origin),
-        TEST(the_links_of_an_origin_that_stays_fenced_are_released),
+        TEST(the_links_of_a_fenced_origin_stay_until_its_server_opens_it),
         TEST(a_namesake_of_the_origin_is_released),
         TEST(the_copy_that_a_failover_restores_is_released),
         TEST(a_replica_of_a_restored_successor_is_released),
