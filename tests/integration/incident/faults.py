@@ -15,6 +15,7 @@ from starvation import pick_starvation
 from tenants import DURING_RUNS, pick_tenants
 
 MINORITY_AWAY_S = 45
+CUT_S = 15  # long enough for elections, and too short for the servers to close the connections
 LOCK_S = 20  # longer than a dead run keeps the lock
 
 # ---- during a run: each gets the responder, and the run, which is held at a step ----
@@ -85,12 +86,31 @@ def region_returns(responder, _run):
     responder.site.later(8, lambda: None)  # until its servers have joined
 
 
+def server_returns(responder, _run):
+    """One dead server of east boots, and the run goes on at once."""
+    site = responder.site
+    name = random.Random(f"return {site.seed}").choice([name for name in site.regions["east"] if name not in site.running])
+    site.note(f"the machine of {name} boots")
+    site.muted.clear()
+    site.supervisor.boot(name)
+    site.later(8, lambda: None)  # until it has joined
+
+
+def pair_cut(responder, _run):
+    """Two running servers lose each other for a while."""
+    site = responder.site
+    site.cut_pairs([random.Random(f"pair {site.seed}").sample(sorted(site.running), 2)])
+    site.later(CUT_S, site.heal_pairs)
+
+
 def observer_dies(responder, _run):
     responder.site.kill_observer()
 
 
 RUN_FAULTS = {fault.__name__: fault for fault in (killed_run, lost_machine, killed_in_copy, frozen_run, frozen_in_copy, standby_server,
-                                                  meta_leader, arbiter, second_operator, region_returns, observer_dies)}
+                                                  meta_leader, arbiter, second_operator, region_returns, server_returns, pair_cut,
+                                                  observer_dies)}
+RETURNS = ("region_returns", "server_returns")
 IN_COPY = ("killed_in_copy", "frozen_in_copy")
 SEEDED = ("none", "killed_run", "lost_machine", "frozen_run", "standby_server", "second_operator")  # a seed picks none of the others
 
@@ -164,6 +184,7 @@ class Schedule:
     delay_s: float  # the run goes on for so long first, so that the fault hits it between two lines of its journal
     early_clients: bool  # across domains, the applications reach the standby while it is failed over, and not by the run's step
     partial: str = "none"  # one of PARTIAL_FAULTS, which comes before the crash
+    cuts: str = "no"  # pairs of servers that are cut for CUT_S before the outage, as in east-n1/west-n2,east-n1/east-n2; or any
     sick: str = "none"  # one of SICKNESSES, which sickness.py describes
     more_faults: str = "no"  # after `fault`: MOMENT:FAULT:STEP with commas. MOMENT is leaving or homing; a resume counts as a run
     starve: str = "no"  # yes lets the seed choose; or a list with commas, which starvation.py describes
@@ -204,8 +225,11 @@ class Schedule:
 
     def can_save_memory(self):
         """Whether a stream in memory must lose nothing. That takes a failover, and a tail mirror that has the last writes on its disk."""
-        may_return = any(fault.kind == "region_returns" for fault in self.list_faults())
+        may_return = any(fault.kind in RETURNS for fault in self.list_faults())
         return (self.topology, self.outage) == ("gateways", "crash") and self.partial != "disks_fail" and not may_return
+
+    def needs_mesh(self):
+        return self.cuts != "no" or any(fault.kind == "pair_cut" for fault in self.list_faults())
 
     def needs_arbiter(self):
         return self.self_fence or any(fault.kind == "arbiter" for fault in self.list_faults())
@@ -268,6 +292,14 @@ def pick_fields(seed):
     fields = pick_link(seed) or ({"sick": dice.choice(SICKNESSES)} if dice.random() < 5 / 11 else {})
     # After a whole day, the pods' declarations put a server with a slow disk minutes behind. Only stopping it helps then.
     return {**fields, "pods": False} if fields.get("sick") == "slow_disk" else fields
+
+
+def pick_partition(seed):
+    """The fields of `SEED partition`: servers are cut before the outage, and one returns in the failover or the evacuation."""
+    dice = random.Random(f"partition {seed}")
+    fields = {"servers": TWO_REGIONS, "cuts": "any", "fault": "server_returns", "verb": "failover", "dead_observer": False, "gates": True,
+              "watchers": True, "tail_mirrors": False, "tenants": "no", "day": "no", "calm": True, "fails_back": False}
+    return fields | {"sick": "two_dead"} if dice.random() < 0.5 else fields
 
 
 def pick_schedule(seed, topology="gateways", story="outage", outage="crash", distance="none", tenants="yes", starve="no", day="yes",

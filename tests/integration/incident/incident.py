@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """An ordinary day and a whole incident under nats.go applications whose pods keep restarting, handled by NEXT alone, and audited.
 
-Usage: incident.py FARSHORE STOP_AT [SEED [FIELD=VALUE]... | SEED mid_move]
+Usage: incident.py FARSHORE STOP_AT [SEED [FIELD=VALUE]... | SEED mid_move | SEED partition]
 
 Without a seed, the parts run. They have each kind of fault, but leave a frozen region to keep_names/gate_fetch.py.
 Other seeds are for a soak by hand.
@@ -15,6 +15,8 @@ Most seeds have gates and watchers; gates=no leaves only tail mirrors. second=ye
 servers=3+3 leaves out the arbiter, as two thirds of the seeds do from nats-server 2.15 on; servers=3+4 has one more in west instead.
 Without any FIELD, a fifth of the seeds with 3+3 have outage=both_ways, and another fifth distance=narrow, which also limits the link.
 A third of all such seeds have sick=two_dead, slow_disk, dead_api or lossy_link.
+cuts=east-n1/west-n2 or any cuts pairs of servers before the outage, and fault=pair_cut during a run. fault=server_returns boots a dead one.
+SEED partition has a seeded cut, and a return at a seeded step of the failover or the evacuation.
 outage_s=1800 keeps east away for so long after the failover. standby_restart=yes and removed_last=yes add to that outage and its end.
 operator_clock_s=7200 and observer_clock_s=-300 give those processes a clock that is fast or slow by so many seconds.
 FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the logs, journals and recordings. Several may run at once.
@@ -26,6 +28,7 @@ FARSHORE_NATS_SERVER names the server, and FARSHORE_TEST_KEEP a folder for the l
     tenants.py         the streams that come and go            mid_move.py    a region dies during a planned move
     day.py             the ordinary day                        supervisor.py  the gates and watchers
     pod_starts.py      how long pods could not start           sickness.py    a primary that is sick but alive
+    mesh.py            cuts between any two servers
 """
 import dataclasses
 import os
@@ -37,12 +40,25 @@ import time
 sys.path += [str(pathlib.Path(__file__).resolve().parents[1] / folder) for folder in ("keep_names", "domains")]
 
 import parts  # noqa: E402
-from faults import EXTRA_SERVER, IN_COPY, OLD_LIMIT, OUTAGES, SIZES, TWO_REGIONS, WITH_ARBITER, Schedule, pick_fields, pick_schedule  # noqa: E402
+from faults import (  # noqa: E402
+    EXTRA_SERVER,
+    IN_COPY,
+    OLD_LIMIT,
+    OUTAGES,
+    SIZES,
+    TWO_REGIONS,
+    WITH_ARBITER,
+    Schedule,
+    pick_fields,
+    pick_partition,
+    pick_schedule,
+)
 from isolation import WatchedSite  # noqa: E402
+from mesh import MeshSite  # noqa: E402
 from mid_move import Death, pick_death, play_mid_move  # noqa: E402
 from on_call import skip_old_servers  # noqa: E402
 from servers import server_version  # noqa: E402
-from sickness import SICK_REGIONS  # noqa: E402
+from sickness import SICK_REGIONS, EvacuatedMeshSite  # noqa: E402
 from sites import DistantSite, DomainSite, GatewaySite, NarrowLinkSite  # noqa: E402
 from stories import IsolationStory, Story  # noqa: E402
 from workload import pick_large_streams, pick_memory_streams, pick_streams  # noqa: E402
@@ -82,6 +98,7 @@ PARTS = {
     "fast_operator": part(1, day="no", tail_s=2, tail_mirrors=False, operator_clock_s=7200, observer_clock_s=-300),
     "fast_observer": part(1, day="no", tail_s=2, tail_mirrors=True, operator_clock_s=-300, observer_clock_s=7200),
     **{sick: part(1, day="no", servers=TWO_REGIONS, sick=sick, fails_back=sick == "two_dead") for sick in SICK_REGIONS},
+    "partition": pick_schedule(13503, **pick_partition(13503)),
     "mid_move-source": Death("switchover", "east", run_dies=True),
     "mid_move-destination": Death("failback", "east", run_dies=False),
 }
@@ -117,6 +134,11 @@ def pick_site(schedule):
         sys.exit("sourcing needs the topology gateways, because a stream loses its sources in another domain")
     protection = {"has_tails": schedule.tail_mirrors, "has_gates": schedule.gates, "has_watchers": schedule.watchers,
                   "sizes": SIZES[schedule.servers]}
+    if schedule.needs_mesh():
+        others = (is_gateway_crash, schedule.story, schedule.distance, schedule.partial)
+        if schedule.sick not in ("none", "two_dead") or others != (True, "outage", "none", "none"):
+            sys.exit("a cut between servers excludes another topology, story or outage, a distance, partial, and any sickness but two_dead")
+        return (MeshSite, protection, Story) if schedule.sick == "none" else (EvacuatedMeshSite, protection, SICK_REGIONS["two_dead"][1])
     if schedule.sick != "none":
         others = (is_gateway_crash, schedule.story, schedule.distance, schedule.partial)
         if schedule.sick not in SICK_REGIONS or others != (True, "outage", "none", "none"):
@@ -177,6 +199,8 @@ def main():
     farshore, stop_at, *words = sys.argv[1:]
     if words[1:] == ["mid_move"]:
         chosen = [pick_death(int(words[0]))]
+    elif words[1:] == ["partition"]:
+        chosen = [pick_schedule(int(words[0]), **pick_partition(int(words[0])))]
     elif words:
         chosen = [pick_schedule(int(words[0]), **(dict(map(parse_field, words[1:])) or pick_fields(int(words[0]))))]
     else:

@@ -9,6 +9,7 @@ import sys
 import time
 
 from checks import check, has_strace
+from mesh import MeshSite
 from on_call import HOME
 from servers import die_with_parent
 from sites import GatewayRelay, GatewaySite
@@ -81,6 +82,10 @@ class EvacuatedSite(GatewaySite):
     def start_applications(self, *places):
         if not self.workload.names("service-east"):
             super().start_applications(*places)
+
+
+class EvacuatedMeshSite(EvacuatedSite, MeshSite):
+    pass
 
 
 class EvacuationStory(Story):

@@ -10,8 +10,9 @@ import time
 
 from audit import LAGGING, Books, Evidence, Isolation, Outage, audit, summarize
 from day import Day
-from faults import EXTRA_SERVER, IN_COPY, MINORITY_AWAY_S, PARTIAL_FAULTS, RUN_FAULTS, TWO_REGIONS, change_configs_unobserved
+from faults import CUT_S, EXTRA_SERVER, IN_COPY, MINORITY_AWAY_S, PARTIAL_FAULTS, RETURNS, RUN_FAULTS, TWO_REGIONS, change_configs_unobserved
 from isolation import BOTH_WAYS, INSIDE
+from mesh import pick_cuts
 from on_call import DONE, FAILED_OVER, HOME, SWITCHED, TAIL
 from pod_starts import find_longest, list_waits
 from responder import Responder, Trap
@@ -38,7 +39,7 @@ class Story:
         self.sole_streams = {}  # for each server of east that ran until the outage, its streams with one replica
         self.awaited = None  # the verb of the next run, the moment that it begins, and the region in which tenants then create streams
         self.responder = Responder(site, self.note_plan, self.note_run)
-        self.responder.waivers.update(["G25"] * (schedule.dead_observer or schedule.partial != "none"))
+        self.responder.waivers.update(["G25"] * (schedule.dead_observer or schedule.partial != "none" or schedule.cuts != "no"))
         self.starvation = site.starvation = Starvation(site, schedule.starve, schedule.seed,
                                                        lambda: [run.process for run in self.responder.runs])
         self.faults, self.old_configs = schedule.list_faults(), {}
@@ -66,7 +67,7 @@ class Story:
         if delay_s:
             self.site.pause(delay_s)
         self.site.note(f"the fault {fault.kind} fires")
-        if fault.kind == "region_returns" and self.outage:
+        if fault.kind in RETURNS and self.outage:
             self.outage.has_returned_early = self.responder.expects_harm = True
         RUN_FAULTS[fault.kind](self.responder, run)
         if not goes_on:
@@ -275,6 +276,10 @@ class Story:
         with site.disturbed():
             if schedule.partial != "none" and not is_repaired:
                 self.fail_in_part()
+            if schedule.cuts != "no":
+                site.cut_pairs(pick_cuts(schedule.seed, site.regions) if schedule.cuts == "any"
+                               else [pair.split("/") for pair in schedule.cuts.split(",")])
+                site.pause(CUT_S)
             if schedule.tail_s:
                 site.cut_replication()
                 site.pause(schedule.tail_s)
@@ -282,10 +287,12 @@ class Story:
             site.crash()
             self.outage = Outage(time.time(), unseen_s=time.time() - began)
             site.note("east has crashed")
+            if schedule.cuts != "no":
+                site.heal_pairs()
             self.accept_late_tenants()
             self.with_meta_leader(self.reach_outage)
             self.starvation.reach("outage")
-            may_return = any(fault.kind == "region_returns" for fault in self.faults)
+            may_return = any(fault.kind in RETURNS for fault in self.faults)
             self.await_run(self.leaving_verb, "leaving", "west")
             self.responder.follow(FAILED_OVER, *[HOME] * may_return, after=["the outage"])
         self.outage.failed_over_at = time.time()
