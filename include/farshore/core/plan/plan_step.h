@@ -144,6 +144,8 @@ static inline bool plan_has_home(const char *config)
     "tail_record"                  /* CLONE, COPY: core/formats/tail_record.h, as a JSON object */
 #define PLAN_CATCH_UP "catch_up"   /* CLONE: "true" to wait for all messages */
 #define PLAN_FIRST_SEQ "first_seq" /* CLONE: messages before this one were consumed */
+/* CLONE: journal the promoted mirror's first sequence, for the record of the tail */
+#define PLAN_NOTES_START "notes_start"
 /* CLONE: skip what this consumer acked */
 #define PLAN_SOLE_CONSUMER "sole_consumer"
 #define PLAN_COMPARES "compares"     /* REMOVE without a DRAIN: compare the streams itself */
@@ -157,7 +159,8 @@ static inline bool plan_has_home(const char *config)
 #define PLAN_START "start" /* ADOPT: the clues to where a consumer with an ack floor of 0 started */
 
 /* An evacuation. */
-#define PLAN_ORIGIN "sick_origin" /* its region, servers and replicas, and how it is deleted */
+#define PLAN_ORIGIN "sick_origin"      /* its region, servers and replicas, and how it is deleted */
+#define PLAN_DEAD_ORIGIN "dead_origin" /* of a failover's ERASE, which need not await its leader */
 #define PLAN_AWAITS_PULLS "awaits_pulls" /* END_PULLS: wait, and then read the ack floors */
 #define PLAN_RECORDED "recorded"         /* END_PULLS: the consumers of the move record, by name */
 

@@ -49,7 +49,7 @@ static const char *find_missing(const struct server_names *set, const struct ser
 static void add_heard(const struct step_ctx *ctx, struct json_span group,
                       struct server_names *heard)
 {
-    struct json_span origin = step_planned(ctx, PLAN_ORIGIN);
+    struct json_span origin = origin_of(ctx);
     char name[JSZ_NAME_BYTES];
     if (json_get_text(group, "leader", name, sizeof(name)) &&
         json_lists_text(origin, "servers", name)) {
@@ -86,7 +86,7 @@ static void take_report(const struct step_ctx *ctx, struct json_span report,
     char server[JSZ_NAME_BYTES], region[JSZ_NAME_BYTES] = "";
     struct json_span replica;
     (void)json_get_text(report, "server.cluster", region, sizeof(region));
-    if (!json_is_text(step_planned(ctx, PLAN_ORIGIN), "region", region) ||
+    if (!json_is_text(origin_of(ctx), "region", region) ||
         !json_get_text(report, "server.name", server, sizeof(server)) ||
         !step_find_replica(report, ctx->step->stream, &replica)) {
         return;
@@ -105,10 +105,9 @@ static void query_reports(struct step_ctx *ctx, size_t awaited, struct server_na
                           struct origin_replicas *out)
 {
     API_REPLY(reply);
-    const char *body =
-        JSON_BODY(JSON_SPAN("cluster", json_get(step_planned(ctx, PLAN_ORIGIN), "region")),
-                  JSON_TEXT("account", plan_step_key(ctx->step)), JSON_BOOL("streams", true),
-                  JSON_BOOL("config", true));
+    const char *body = JSON_BODY(JSON_SPAN("cluster", json_get(origin_of(ctx), "region")),
+                                 JSON_TEXT("account", plan_step_key(ctx->step)),
+                                 JSON_BOOL("streams", true), JSON_BOOL("config", true));
     const struct api_request request = {.region = ctx->step->region,
                                         .is_system = true,
                                         .is_gathered = true,
@@ -128,7 +127,7 @@ static void query_reports(struct step_ctx *ctx, size_t awaited, struct server_na
 /* A server that reports no replica has none, so only the other servers can have the missing ones. */
 static bool may_be_cut_off(const struct step_ctx *ctx, const struct origin_replicas *found)
 {
-    struct json_span origin = step_planned(ctx, PLAN_ORIGIN);
+    struct json_span origin = origin_of(ctx);
     uint64_t replicas = json_u64(origin, "replicas"), servers = 0;
     for (struct json_list names = json_list(origin, "servers"); json_list_string(&names);) {
         servers++;
@@ -140,7 +139,7 @@ static bool may_be_cut_off(const struct step_ctx *ctx, const struct origin_repli
 
 static bool is_quorum(const struct step_ctx *ctx, const struct origin_replicas *found)
 {
-    return 2 * found->holding.count > json_u64(step_planned(ctx, PLAN_ORIGIN), "replicas");
+    return 2 * found->holding.count > json_u64(origin_of(ctx), "replicas");
 }
 
 enum step_check origin_query_replicas(struct step_ctx *ctx, struct origin_replicas *out)

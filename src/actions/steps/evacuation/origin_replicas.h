@@ -1,5 +1,5 @@
 /*
- * origin_replicas.h - what the servers of a sick region report about an origin. For steps with PLAN_ORIGIN.
+ * origin_replicas.h - what the servers of a sick region report about an origin. For steps with origin_of().
  */
 #ifndef FARSHORE_ACTIONS_ORIGIN_REPLICAS_H
 #define FARSHORE_ACTIONS_ORIGIN_REPLICAS_H
@@ -35,10 +35,16 @@ enum step_check origin_query_fenced(struct step_ctx *ctx, struct origin_replicas
 /* YES if the watcher of each server that has a replica keeps links to its files. */
 enum step_check origin_check_watchers(struct step_ctx *ctx, const struct origin_replicas *replicas);
 
-/* A flag of the step's PLAN_ORIGIN. */
+/* The step's PLAN_ORIGIN, or the same about a dead region, which may return in part. */
+static inline struct json_span origin_of(const struct step_ctx *ctx)
+{
+    return step_planned(ctx, step_has_planned(ctx, PLAN_ORIGIN) ? PLAN_ORIGIN : PLAN_DEAD_ORIGIN);
+}
+
+/* A flag of that. */
 static inline bool origin_is_planned(const struct step_ctx *ctx, const char *flag)
 {
-    return json_is_true(step_planned(ctx, PLAN_ORIGIN), flag);
+    return json_is_true(origin_of(ctx), flag);
 }
 
 #endif

@@ -176,7 +176,8 @@ static enum fs_status check_replicas(struct step_ctx *ctx, struct err *err)
     return checked == STEP_CHECK_YES
                ? ST_OK
                : err_set(err, ST_TIMEOUT,
-                         "the region is back, but the origin cannot be reconciled yet: %.300s",
+                         "the region is back, but the origin cannot be reconciled yet: %.300s; "
+                         "start the region's other servers",
                          ctx->text);
 }
 
@@ -256,6 +257,17 @@ static enum fs_status save_sick_origin(struct step_ctx *ctx, bool *responds,
     checked = needs_watchers ? origin_check_watchers(ctx, &replicas) : STEP_CHECK_YES;
     return checked != STEP_CHECK_YES && replicas.has_leader ? reconcile(ctx, reply, err)
                                                             : step_require(ctx, checked, err);
+}
+
+/* Too few of a dead region's servers may return for the origin to elect a leader. */
+static bool is_left_to_watchers(struct step_ctx *ctx)
+{
+    struct origin_replicas replicas = {0};
+    return step_has_planned(ctx, PLAN_DEAD_ORIGIN) && !ctx->options->has_no_system_account &&
+           origin_query_fenced(ctx, &replicas) == STEP_CHECK_YES && !replicas.has_leader &&
+           !replicas.is_quorum &&
+           (!origin_is_planned(ctx, "needs_watchers") ||
+            origin_check_watchers(ctx, &replicas) == STEP_CHECK_YES);
 }
 
 /* ---- ERASE ---- */
@@ -354,6 +366,8 @@ static enum fs_status erase(struct step_ctx *ctx, struct api_reply *reply, struc
     TRY(prepare_delete(ctx, &responds, err));
     if (step_has_planned(ctx, PLAN_ORIGIN)) {
         TRY(save_sick_origin(ctx, &responds, reply, err));
+    } else if (responds && is_left_to_watchers(ctx)) {
+        step_end_copying(ctx);
     } else if (responds) {
         TRY(ctx->step->expect != NULL ? check_replicas(ctx, err) : refuse_emptying(ctx, err));
         TRY(reconcile(ctx, reply, err));

@@ -10,6 +10,7 @@
 
 #include "core/health/loss/loss.h"
 #include "core/health/mirrors/origin_break.h"
+#include "core/health/origin_quorum.h"
 #include "core/health/stream_quorum.h"
 #include "core/plan/mirrors/ack_limit.h"
 #include "core/plan/promotion/plan_evacuate.h"
@@ -461,9 +462,12 @@ void plan_mark_reconciled(struct plan_ctx *ctx)
     }
     for (uint32_t i = 0; i < plan->stream_count; i++) {
         struct plan_stream *stream = &plan->streams[i];
+        const struct stream_row *origin = origin_of(ctx, stream);
+        bool is_left_to_gates = stream->naming.tail == PLAN_TAIL_GATE && origin != NULL &&
+                                !origin_quorum_of(ctx->model, origin).works;
         stream->naming.is_reconciled = stream->lack == NULL &&
                                        plan_has_steps(stream, STEPS_ERASE) &&
-                                       !stream->naming.has_skipped;
+                                       !stream->naming.has_skipped && !is_left_to_gates;
     }
 }
 

@@ -207,7 +207,10 @@ void plan_put_origin_servers(struct plan_ctx *ctx, const struct plan_stream *str
                              struct plan_step *step)
 {
     struct plan *plan = ctx->plan;
-    if (!evacuates(ctx)) {
+    /* Nothing else would save the messages that a dead region brings back in its files. */
+    bool needs_leader = stream->naming.is_reconciled ||
+                        (stream->naming.tail != PLAN_TAIL_GATE && !stream->naming.is_in_memory);
+    if (!evacuates(ctx) && (step->kind != DO_ERASE || needs_leader)) {
         return;
     }
     struct plan_array servers = plan_array(plan);
@@ -218,7 +221,7 @@ void plan_put_origin_servers(struct plan_ctx *ctx, const struct plan_stream *str
         }
     }
     uint64_t replicas = stream_config_of_text(plan_raws_of(ctx, stream).now).num_replicas;
-    step_add_json(plan, step, PLAN_ORIGIN,
+    step_add_json(plan, step, evacuates(ctx) ? PLAN_ORIGIN : PLAN_DEAD_ORIGIN,
                   PLAN_JSON(plan, JSON_TEXT("region", plan->from),
                             JSON_RAW("servers", plan_array_end(&servers)),
                             JSON_UINT("replicas", replicas > 0 ? replicas : 1),

@@ -186,6 +186,28 @@ static void nor_without_the_watcher_that_the_plan_counts_on(void **state)
     assert_int_equal(servers.deletes, 0);
 }
 
+static enum fs_status erase_after_return(const char *origin)
+{
+    static struct plan_step failing_over;
+    failing_over = step;
+    failing_over.expect = "M";
+    failing_over.values[failing_over.value_count++] = (struct plan_value){PLAN_DEAD_ORIGIN, origin};
+    ctx.step = &failing_over;
+    servers.leader = "";
+    return erase();
+}
+
+static void a_minority_that_returns_is_not_awaited_unless_it_lacks_its_watcher(void **)
+{
+    assert_int_equal(erase_after_return("{\"region\":\"rg1\",\"servers\":[\"rg1-n1\"],"
+                                        "\"replicas\":3,\"needs_watchers\":true}"),
+                     ST_TIMEOUT);
+    assert_int_equal(servers.deletes, 0);
+    assert_int_equal(
+        erase_after_return("{\"region\":\"rg1\",\"servers\":[\"rg1-n1\"],\"replicas\":3}"), ST_OK);
+    assert_int_equal(servers.deletes, 1);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -196,6 +218,8 @@ int main(void)
             a_stream_without_a_mirror_is_not_deleted_once_it_has_a_leader_again, begin, end),
         cmocka_unit_test_setup_teardown(nor_without_the_watcher_that_the_plan_counts_on, begin,
                                         end),
+        cmocka_unit_test_setup_teardown(
+            a_minority_that_returns_is_not_awaited_unless_it_lacks_its_watcher, begin, end),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
