@@ -53,7 +53,7 @@ static bool next_repairable(const struct job_env *env, size_t *at, struct lower_
     const struct stream_priority archives = {list->rows, list->count};
     while (view_lower_limit(env->model, at, out)) {
         bool can_be_listed = strpbrk(out->stream, ",\\") == NULL;
-        if (!out->is_of_queue && can_be_listed &&
+        if (out->is_auto && !out->is_of_queue && can_be_listed &&
             !priority_lists(env->model, &archives, out->account, out->stream)) {
             return true;
         }

@@ -32,7 +32,7 @@ static void find(const struct model *model, struct problem_search *search)
 const struct problem_kind problem_mirror_limit = {
     .id = "mirror-limit",
     .state = "LOW LIMIT",
-    .help = "A mirror that farshore has created has had a lower limit than its origin for 12 s.",
+    .help = "A mirror has had a lower limit than its origin for 12 s.",
     .harms = HARMS_PROTECTION,
     .moving_helps = TRI_NO,
     .find = find,

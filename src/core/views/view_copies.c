@@ -168,8 +168,8 @@ static bool follows_origin(const struct model *model, const struct mirror_row *r
     const struct stream_row *origin = &model->streams[row->origin];
     bool are_apart = mirror->region != ROW_NONE && origin->region != ROW_NONE &&
                      mirror->region != origin->region;
-    return mirror->traits.is_auto && is_sampled(mirror) && is_sampled(origin) && are_apart &&
-           !row->is_partial && origin->successor == NULL && origin->mirror == ROW_NONE &&
+    return is_sampled(mirror) && is_sampled(origin) && are_apart && !row->is_partial &&
+           origin->successor == NULL && origin->mirror == ROW_NONE &&
            !mirror_is_foreign(model, row);
 }
 
@@ -197,6 +197,7 @@ bool view_lower_limit(const struct model *model, size_t *at, struct lower_limit_
             .limit = limit,
             .digest = hash_limits(hash_limits(digest, &mirror->traits), &origin->traits),
             .index = row->stream,
+            .is_auto = mirror->traits.is_auto,
             .is_of_queue = origin->traits.drops_consumed};
         return true;
     }

@@ -35,12 +35,13 @@ struct surplus_view {
 bool view_surplus(const struct model *model, const struct stream_priority *archives, size_t *at,
                   struct surplus_view *out);
 
-/* A mirror of farshore's with a lower limit than its origin in another region. Texts are borrowed. */
+/* A mirror with a lower limit than its origin in another region. Texts are borrowed. */
 struct lower_limit_view {
     const char *account, *stream, *origin;
     const char *limit; /* the first such setting */
     uint64_t digest;   /* changes with the limits of either stream */
     size_t index;      /* of the mirror, among the streams */
+    bool is_auto;      /* farshore has created it */
     bool is_of_queue;  /* `repair` leaves it alone */
 };
 
