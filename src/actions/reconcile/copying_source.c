@@ -243,12 +243,15 @@ bool copying_reads_dropped(const struct copying *copying)
 
 /*
  * A copy is appended. So it would replace a subject's newer messages under a limit for each subject, and
- * would undo a purge. A full stream's first sequence has moved too, and there it would displace others.
+ * would undo a purge, which moves the first sequence or leaves holes. A full stream's first sequence has
+ * moved too, and there a copy would displace others.
  */
 static bool may_copy_dropped(const struct copying *copying, const struct stream_state *successor)
 {
     const struct stream_config config = stream_config_of(json_span_buf(&copying->config));
-    return !config.replaces_messages && successor->first_seq <= copying->record.mirror_first_seq;
+    bool has_removed = successor->first_seq > copying->record.mirror_first_seq ||
+                       stream_state_holes(successor) > copying->record.holes;
+    return !config.replaces_messages && !has_removed;
 }
 
 enum fs_status copying_read_readers(struct copying *copying, const struct stream_state *successor,

@@ -175,6 +175,7 @@ bool tail_record_parse(struct json_span object, struct tail_record *out)
         {"given_up_until", JSON_AS_U64(struct tail_record, given_up_until)},
         {"origin_first_seq", JSON_AS_U64(struct tail_record, origin_first_seq)},
         {"mirror_first_seq", JSON_AS_U64(struct tail_record, mirror_first_seq)},
+        {"holes", JSON_AS_U64(struct tail_record, holes)},
         {"lost_at_least", JSON_AS_U64(struct tail_record, lost_at_least)},
         {"origin_created", JSON_AS_TIME(struct tail_record, origin_created_ns)},
         {"gates", JSON_AS_BOOL(struct tail_record, has_gates)},
@@ -242,6 +243,7 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
     if (record->mirror_first_seq > 0) {
         json_uint(&json, "origin_first_seq", record->origin_first_seq);
         json_uint(&json, "mirror_first_seq", record->mirror_first_seq);
+        json_uint(&json, "holes", record->holes);
     }
     if (record->origin_created_ns > 0) {
         json_time(&json, "origin_created", record->origin_created_ns);
@@ -328,6 +330,18 @@ uint64_t tail_record_needed_after(const struct tail_record *record)
 {
     return record->origin_first_seq > 0 ? smaller(record->origin_first_seq - 1, record->after_seq)
                                         : record->after_seq;
+}
+
+void tail_record_note_start(struct tail_record *record, uint64_t first_seq, uint64_t holes)
+{
+    record->mirror_first_seq =
+        first_seq > record->mirror_first_seq ? first_seq : record->mirror_first_seq;
+    if (record->origin_first_seq == 0 || record->mirror_first_seq <= record->origin_first_seq) {
+        record->origin_first_seq = record->mirror_first_seq = 0;
+        return;
+    }
+    record->holes = holes;
+    record->has_earlier = false;
 }
 
 bool tail_record_covers(const struct tail_record *record, uint64_t seq)

@@ -42,9 +42,9 @@ def gate(site, name, *options):
 
 
 def files(site, name):
-    """Each file's size and time."""
+    """Each file's size and time, apart from the links, which each gate makes anew."""
     paths = glob.glob(os.path.join(site.dir, name, "**"), recursive=True)
-    return {path: (os.stat(path).st_size, os.stat(path).st_mtime_ns) for path in paths}
+    return {path: (os.stat(path).st_size, os.stat(path).st_mtime_ns) for path in paths if "/set-aside/links" not in path}
 
 
 def local_subjects(site, name):
@@ -356,27 +356,41 @@ def replicated(farshore):
         check_in_memory(site)
 
 
+SHORT = {"LOG": {}, "PURGED": {}, "THINNED": {}, "KEYED": {"max_msgs_per_subject": 100}}
+
+
 def dropped(farshore):
-    """The mirror keeps only 5 messages. Of the older ones, a consumer waits for three, and the owner has deleted one."""
-    with Deployment(farshore, origins={"LOG": {"subjects": ["log.>"]}}, has_tails=False) as site:
-        site.add_consumer("LOG", "packer", filter_subject="log.new")
-        site.ask("STREAM.UPDATE.LOG_MIRROR", {**site.info("LOG_MIRROR")["config"], "max_msgs": 5})
-        site.publish("log.new", ["a", "deleted", "b", "c"], "east")
-        site.publish("log.seen", ["unread"] * 4, "east")
-        site.publish("log.new", TAIL[:5], "east")
-        site.ask("STREAM.MSG.DELETE.LOG", {"seq": 2}, "east")
+    """Each mirror keeps only 5 messages. Of the older ones, a consumer waits for three, and the owner has deleted one.
+
+    After the failover, the owner purges the beginning of PURGED, and one subject of THINNED.
+    """
+    origins = {name: {"subjects": [name.lower() + ".>"], **config} for name, config in SHORT.items()}
+    with Deployment(farshore, origins=origins, has_tails=False) as site:
+        for name in SHORT:
+            prefix = name.lower()
+            site.add_consumer(name, "packer", filter_subject=prefix + ".new")
+            site.ask(f"STREAM.UPDATE.{name}_MIRROR", {**site.info(name + "_MIRROR")["config"], "max_msgs": 5})
+            site.publish(prefix + ".new", ["a", "deleted", "b", "c"], "east")
+            site.publish(prefix + ".seen", ["unread"] * 4, "east")
+            for subject, bodies in ((".new", TAIL[:2]), (".rare", TAIL[2:3]), (".new", TAIL[3:5])):
+                site.publish(prefix + subject, bodies, "east")
+            site.ask("STREAM.MSG.DELETE." + name, {"seq": 2}, "east")
         site.wait_until_mirrored()
         time.sleep(SAMPLE_S)
         site.wait_until_saved()
         site.lose("east")
         fail_over(site, waive=["G25", "G25:*"])
+        site.ask("STREAM.PURGE.PURGED", {"seq": 10})
+        site.ask("STREAM.PURGE.THINNED", {"filter": "thinned.rare"})
         pass_gates(site)
         start_cut_off(site, "log.>")
+        wanted = {"LOG": [*TAIL[:5], "a", "b", "c"], "PURGED": TAIL[1:5], "THINNED": TAIL[:2] + TAIL[3:5], "KEYED": TAIL[:5]}
         for _ in range(2):
-            result = site.act("reconcile", *export(site), retry_on=AFTER_RESTART)
-            messages = [json.loads(text) for text in site.payloads("LOG")]
-            check("what the consumer waited for is back once", messages == [*TAIL[:5], "a", "b", "c"], (messages, result))
-            check("the other four are counted as lost", "4 left out, the mirror had dropped" in json.dumps(result), result)
+            result = json.dumps(site.act("reconcile", *export(site), retry_on=AFTER_RESTART))
+            messages = {name: [json.loads(text) for text in site.payloads(name)] for name in SHORT}
+            check("what the consumer waited for is back once, and only in LOG", messages == wanted, (messages, result))
+            counts = [result.count(f"{number} left out, the mirror had dropped") for number in (4, 7)]
+            check("all others are counted as lost", counts[0] > 0 and counts[1] == 3 * counts[0], result)
 
 
 def check_rolling_restart(site):

@@ -84,6 +84,14 @@ struct stream_state {
     uint64_t messages, bytes, first_seq, last_seq;
 };
 
+/* The sequences between its first and its last that have no message. */
+static inline uint64_t stream_state_holes(const struct stream_state *state)
+{
+    uint64_t span =
+        state->last_seq >= state->first_seq ? state->last_seq - state->first_seq + 1 : 0;
+    return state->messages > 0 && span > state->messages ? span - state->messages : 0;
+}
+
 /* Read the member "state" of a snapshot's reply. False unless it has all four numbers. */
 bool stream_state_read(struct json_span state, struct stream_state *out);
 

@@ -63,6 +63,7 @@ struct tail_record {
     /* The mirror began at mirror_first_seq, although the origin began earlier, at origin_first_seq. Both
      * are 0 unless the mirror had dropped messages in this way, as it does under a lower limit. */
     uint64_t origin_first_seq, mirror_first_seq;
+    uint64_t holes;  /* with those: the unused sequences inside the new stream, at the run's end */
     bool is_drained; /* an evacuation read the fenced origin up to imported_seq */
 
     /* Set by reconcile. */
@@ -130,6 +131,9 @@ bool tail_record_has_folder(const struct tail_record *record, const char *server
 
 /* Note that the tail mirror supplied these sequences. Nothing changes if last_seq is smaller. */
 void tail_record_add_mirrored(struct tail_record *record, uint64_t first_seq, uint64_t last_seq);
+
+/* Complete a planned record with the promoted mirror's first sequence, or 0, and the new stream's holes. */
+void tail_record_note_start(struct tail_record *record, uint64_t first_seq, uint64_t holes);
 
 /* A reconcile needs no message of a folder up to this sequence, except a queue's given-up jobs. */
 uint64_t tail_record_needed_after(const struct tail_record *record);

@@ -377,19 +377,11 @@ enum step_check step_is_copied(struct step_ctx *ctx, uint64_t last_seq)
     return compare_message(ctx, last_seq, &is_compared);
 }
 
-/* The number of deleted messages between the first and the last. */
-static int64_t holes(const struct stream_state *state)
-{
-    return state->messages == 0
-               ? 0
-               : (int64_t)(state->last_seq - state->first_seq + 1 - state->messages);
-}
-
 /* True if both streams have every sequence from their first to the same last one. */
 static bool are_dense(const struct stream_state *held, const struct stream_state *copied)
 {
     return held->messages > 0 && copied->messages > 0 && held->last_seq == copied->last_seq &&
-           holes(held) == 0 && holes(copied) == 0;
+           stream_state_holes(held) == 0 && stream_state_holes(copied) == 0;
 }
 
 /* True if the mirror has everything that its fenced origin still has. */
@@ -521,7 +513,7 @@ static enum step_check evaluate_before_fence(struct step_ctx *ctx, const struct 
     bool has_same_start = held->first_seq == copied->first_seq && copied->messages > 0;
     bool is_replacing = origin->replaces && held->last_seq != copied->last_seq;
     bool is_comparable = has_same_start && !origin->is_outgrown && !is_replacing;
-    int64_t more = holes(held) - holes(copied);
+    int64_t more = (int64_t)(stream_state_holes(held) - stream_state_holes(copied));
     if (is_comparable && more != 0) {
         describe_difference(ctx, more);
         return STEP_CHECK_NO;

@@ -44,6 +44,7 @@
 #define STORED_AT_ONCE (1 << 20) /* bytes, which a follower stores long before the promotion */
 #define SILENT_NS (3 * NS_PER_S) /* longer than an idle origin's heartbeat */
 
+#define INTERIM_START "interim_first_seq" /* a journaled value */
 #define REPLICAS_BEHIND "the mirror's replicas have not caught up yet"
 
 struct step_clone {
@@ -57,11 +58,12 @@ struct step_clone {
     bool has_window;         /* likewise, or as the existing mirror has it */
     uint64_t replica_lag;    /* the sum of its followers' lags, which last fell at replica_ns */
     int64_t replica_ns;
-    int64_t max_bytes;   /* overrides the planned limit unless 0 */
-    bool is_closed;      /* to listings, as the existing copy is, or as HOLD_WATCHES allows */
-    bool is_created;     /* by this process, and so not by a failed restore */
-    bool has_waited;     /* for its link to the origin */
-    bool is_unconnected; /* that wait timed out */
+    uint64_t origin_holes; /* when the clone was created */
+    int64_t max_bytes;     /* overrides the planned limit unless 0 */
+    bool is_closed;        /* to listings, as the existing copy is, or as HOLD_WATCHES allows */
+    bool is_created;       /* by this process, and so not by a failed restore */
+    bool has_waited;       /* for its link to the origin */
+    bool is_unconnected;   /* that wait timed out */
 };
 
 static struct step_clone *state_of(const struct step_ctx *ctx)
@@ -125,11 +127,26 @@ static enum fs_status put_body(const struct step_ctx *ctx, struct strbuf *out, s
     const char *reconciled = step_value_of(ctx, step->expect, STEP_RECONCILED);
     /* The origin's region may have died between the drain and the delete. */
     record.is_drained = record.is_drained && reconciled != NULL;
+    const char *start = step_value_of(ctx, step->expect, INTERIM_START);
+    tail_record_note_start(&record, json_u64(json_span_text(start), ""),
+                           state_of(ctx)->origin_holes);
     if (reconciled != NULL) {
         record.is_reconciled = record.is_imported = true;
         record.imported_seq = json_u64(json_span_text(reconciled), "");
     }
     return tail_record_store(&record, json_span_text(step->body), out, err);
+}
+
+/* The limit that closes a bucket's copy must admit the consumers that it is created with. */
+static uint64_t closing_limit(const struct step_ctx *ctx)
+{
+    uint64_t limit = WATCH_ACK_LIMIT;
+    for (struct json_list rows = json_list(step_planned(ctx, PLAN_PRESETS), "");
+         json_list_object(&rows);) {
+        uint64_t pending = json_u64(rows.item, "config.max_ack_pending");
+        limit = pending > limit ? pending : limit;
+    }
+    return limit;
 }
 
 /* Append the planned config with this start sequence; with is_single, it has one replica. */
@@ -145,7 +162,7 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
                   JSON_IF(first_seq > 1, JSON_UINT("opt_start_seq", first_seq)));
     char max_bytes[NUMBER_TEXT_BYTES];
     uint64_t inactive_ns = json_u64(planned.raw, "consumer_limits.inactive_threshold");
-    const char *closing = JSON_BODY(JSON_UINT("max_ack_pending", WATCH_ACK_LIMIT),
+    const char *closing = JSON_BODY(JSON_UINT("max_ack_pending", closing_limit(ctx)),
                                     JSON_UINT("inactive_threshold", inactive_ns));
     struct edit edits[5] = {{"mirror", mirror}};
     size_t count = 1;
@@ -347,10 +364,25 @@ static bool needs_link(const struct step_ctx *ctx, const struct stream_info *inf
     return is_left_over && info->config.num_replicas > 1 && is_silent;
 }
 
+/* A mirror at its limit drops messages until its promotion. No owner purges it under its interim name. */
+static enum step_check keep_interim_start(struct step_ctx *ctx)
+{
+    char json[NUMBER_TEXT_BYTES];
+    struct err err = {0};
+    if (!step_has_planned(ctx, PLAN_NOTES_START) || step_value(ctx, INTERIM_START) != NULL) {
+        return STEP_CHECK_YES;
+    }
+    number_print_u64(json, state_of(ctx)->origin.first_seq);
+    return step_keep(ctx, INTERIM_START, json, &err) == ST_OK
+               ? STEP_CHECK_YES
+               : step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
+}
+
 /* For a clone that later steps depend on. */
 static enum step_check check_complete(struct step_ctx *ctx, const struct stream_info *info)
 {
     TRY_CHECK(check_catch_up(ctx, info));
+    TRY_CHECK(keep_interim_start(ctx));
     if (!is_replicated(ctx, info)) {
         return step_report(ctx, STEP_CHECK_NO, REPLICAS_BEHIND);
     }
@@ -577,6 +609,7 @@ static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *i
     }
     state_of(ctx)->max_bytes = step_copy_room(ctx->step, json_span_text(ctx->step->body),
                                               *first_seq <= origin.first_seq ? origin.bytes : 0);
+    state_of(ctx)->origin_holes = stream_state_holes(&origin);
     *is_single = starts_single(ctx, start, *first_seq);
     state_of(ctx)->is_closed |=
         step_copies_interim(ctx) && json_is_true(json_span_text(step_value(ctx, WATCH_CLOSES)), "");
@@ -712,7 +745,7 @@ static enum fs_status continue_existing(struct step_ctx *ctx, const struct api_r
     const struct stream_info info = step_info_of(found);
     state_of(ctx)->is_closed =
         step_copies_interim(ctx) &&
-        json_u64(info.config.raw, "consumer_limits.max_ack_pending") == WATCH_ACK_LIMIT;
+        json_u64(info.config.raw, "consumer_limits.max_ack_pending") == closing_limit(ctx);
     if (needs_restart(ctx, &info)) {
         return restart(ctx, &info, reply, err);
     }

@@ -75,29 +75,28 @@ static bool is_lower_limit(const struct plan_raws *raws, const char *name)
 static bool is_at_lower_limit(const struct plan_raws *raws, const struct stream_row *mirror)
 {
     int64_t max_bytes = plan_read_number(raws->copy, "max_bytes");
-    bool is_at_msgs = is_lower_limit(raws, "max_msgs") &&
-                      mirror->msgs >= plan_read_number(raws->copy, "max_msgs");
+    int64_t max_msgs = plan_read_number(raws->copy, "max_msgs");
+    bool is_near_msgs = is_lower_limit(raws, "max_msgs") && mirror->msgs >= max_msgs / 2;
     bool is_near_bytes =
         is_lower_limit(raws, "max_bytes") && mirror->bytes >= max_bytes - max_bytes / 10;
-    return is_at_msgs || is_near_bytes || is_lower_limit(raws, "max_age") ||
+    return is_near_msgs || is_near_bytes || is_lower_limit(raws, "max_age") ||
            is_lower_limit(raws, "max_msgs_per_subject");
 }
 
 /*
- * Had the mirror dropped messages that the origin kept? A later first sequence alone does not show
+ * Will the mirror have dropped messages that the origin kept? A later first sequence alone does not show
  * that, because the origin's sample may be older, and its own limits may have removed them since.
  */
-static bool has_dropped_oldest(const struct plan_ctx *ctx, const struct plan_stream *stream,
-                               const struct stream_row *origin, const struct stream_row *mirror)
+static bool may_drop_oldest(const struct plan_ctx *ctx, const struct plan_stream *stream,
+                            const struct stream_row *origin, const struct stream_row *mirror)
 {
     const struct plan_raws raws = plan_raws_of(ctx, stream);
     bool is_plain_copy =
         has_retention(stream, "limits") && !stream->is_partial && !stream->is_promoted &&
         mirror->mirror != ROW_NONE &&
         origin_break_of(ctx->model, &ctx->model->mirrors[mirror->mirror]) < ORIGIN_THROWN_BACK;
-    bool begins_later =
-        origin->msgs > 0 && origin->first_seq > 0 && origin->first_seq < mirror->first_seq;
-    if (!is_plain_copy || !begins_later || raws.own == NULL || raws.copy == NULL) {
+    if (!is_plain_copy || origin->msgs <= 0 || origin->first_seq == 0 || raws.own == NULL ||
+        raws.copy == NULL) {
         return false;
     }
     const struct stream_config own = stream_config_of_text(raws.own);
@@ -105,7 +104,9 @@ static bool has_dropped_oldest(const struct plan_ctx *ctx, const struct plan_str
     bool displaces = own.replaces_messages || plan_read_number(raws.own, "max_msgs") > 0 ||
                      plan_read_number(raws.own, "max_bytes") > 0;
     bool is_sample_behind = origin->last_seq < mirror->last_seq;
-    return is_at_lower_limit(&raws, mirror) || !(expires || (displaces && is_sample_behind));
+    bool is_explained = expires || (displaces && is_sample_behind);
+    return is_at_lower_limit(&raws, mirror) ||
+           (origin->first_seq < mirror->first_seq && !is_explained);
 }
 
 static void put_positions(struct plan_ctx *ctx, const struct plan_stream *stream,
@@ -125,7 +126,7 @@ static void put_positions(struct plan_ctx *ctx, const struct plan_stream *stream
         json_int(out, "origin_created_ns", origin->created_ns);
     }
     const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
-    if (origin != NULL && mirror != NULL && has_dropped_oldest(ctx, stream, origin, mirror)) {
+    if (origin != NULL && mirror != NULL && may_drop_oldest(ctx, stream, origin, mirror)) {
         json_uint(out, "origin_first_seq", origin->first_seq);
         json_uint(out, "mirror_first_seq", mirror->first_seq);
     }
@@ -515,6 +516,7 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
         stream->recipe == RECIPE_IN_PLACE && !plan_holds_consumers_for_marker(ctx, stream);
     const char *presets = plan_list_presets(plan, stream, serves, plan_list_bridged(ctx, stream));
     step_add_bool(plan, step, PLAN_CATCH_UP, true);
+    step_add_flag(plan, step, PLAN_NOTES_START, plan_recorded(stream, "origin_first_seq") > 0);
     if (presets != NULL) {
         step_add_json(plan, step, PLAN_PRESETS, presets);
         step_add_bool(plan, step, PLAN_SERVES, serves);
@@ -811,9 +813,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
 const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream)
 {
     uint64_t given_up_until = plan_recorded(stream, HOLES_LEFT_UNTIL);
-    uint64_t mirror_first_seq = plan_recorded(stream, "mirror_first_seq");
-    bool lacks_earlier = stream->naming.has_skipped || stream->is_partial || given_up_until > 0 ||
-                         mirror_first_seq > 0;
+    bool lacks_earlier = stream->naming.has_skipped || stream->is_partial || given_up_until > 0;
     const struct tail_record record = {
         .after_seq = plan_recorded(stream, "settled_seq"),
         .gap_seq = plan_recorded(stream, PLAN_COPIES "." PLAN_GAP_SEQ),
@@ -822,7 +822,7 @@ const char *plan_tail_record(struct plan *plan, const struct plan_stream *stream
         .has_gates = stream->naming.tail == PLAN_TAIL_GATE,
         .given_up_until = given_up_until,
         .origin_first_seq = plan_recorded(stream, "origin_first_seq"),
-        .mirror_first_seq = mirror_first_seq,
+        .mirror_first_seq = plan_recorded(stream, "mirror_first_seq"),
         .is_drained = stream->naming.is_drained,
         .has_earlier = !lacks_earlier};
     struct strbuf text;

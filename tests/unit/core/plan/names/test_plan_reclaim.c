@@ -182,11 +182,13 @@ static struct tail_record plan_with_short_mirror(const char *config, const char 
 
 static void the_record_has_what_a_mirror_with_a_lower_limit_had_dropped(void **)
 {
-    const struct tail_record record = plan_with_short_mirror(
-        ORIGIN("X", LIMITS ",\"max_msgs\":1000"), MIRROR_WITH("\"max_msgs\":10"));
+    struct tail_record record = plan_with_short_mirror(ORIGIN("X", LIMITS ",\"max_msgs\":1000"),
+                                                       MIRROR_WITH("\"max_msgs\":10"));
     assert_int_equal(record.after_seq, 90);
     assert_int_equal(record.mirror_first_seq, 81);
     assert_int_equal(tail_record_needed_after(&record), 10);
+    tail_record_note_start(&record, 85, 3); /* as the run finds the promoted mirror */
+    assert_int_equal(record.mirror_first_seq, 85);
     assert_false(record.has_earlier); /* so no failback deletes its folders */
 }
 
