@@ -44,6 +44,12 @@ static bool keeps_to_subject(const char *after_stream, struct json_span config)
                               !json_has(config, "filter_subjects"));
 }
 
+static bool is_pushed_without_acks(struct json_span config)
+{
+    return json_is_text(config, "ack_policy", "none") &&
+           json_type(config, "deliver_subject") == JSON_STRING;
+}
+
 enum watch_retry watch_retry_of(const char *subject, struct json_span body,
                                 char stream[STREAM_NAME_BYTES])
 {
@@ -57,12 +63,33 @@ enum watch_retry watch_retry_of(const char *subject, struct json_span body,
     stream[length] = '\0';
     bool is_retry = stream_is_bucket(stream) && json_is_text(body, "stream_name", stream) &&
                     json_is_text(config, "deliver_policy", "by_start_sequence") &&
-                    json_is_text(config, "ack_policy", "none") &&
-                    json_type(config, "deliver_subject") == JSON_STRING &&
-                    !json_is_true(config, "direct") && keeps_to_subject(rest + length, config);
+                    is_pushed_without_acks(config) && !json_is_true(config, "direct") &&
+                    keeps_to_subject(rest + length, config);
     return !is_retry                      ? WATCH_NO_RETRY
            : is_of_tested_library(config) ? WATCH_CAN_BE_HELD
                                           : WATCH_CANNOT_BE_HELD;
+}
+
+enum watch_retry watch_kind_of(struct json_span info)
+{
+    struct json_span config = json_get(info, "config");
+    if (!is_pushed_without_acks(config) || json_has(config, "durable_name") ||
+        !json_is_true(info, "push_bound")) {
+        return WATCH_NO_RETRY;
+    }
+    return is_of_tested_library(config) ? WATCH_CAN_BE_HELD : WATCH_CANNOT_BE_HELD;
+}
+
+enum fs_status watch_put_retry(struct json_span info, struct strbuf *out, struct err *err)
+{
+    struct json_span config = json_get(info, "config");
+    char next[NUMBER_TEXT_BYTES];
+    number_print_u64(next, json_u64(info, "delivered.stream_seq") + 1);
+    const struct edit edits[] = {{"deliver_policy", "\"by_start_sequence\""},
+                                 {"opt_start_seq", next},
+                                 {"opt_start_time", NULL},
+                                 {"metadata", NULL}};
+    return edit_object(config.text, config.length, edits, ARRAY_COUNT(edits), out, err);
 }
 
 enum fs_status watch_put_holding(struct json_span config, struct strbuf *out, struct err *err)

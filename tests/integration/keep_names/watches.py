@@ -17,6 +17,7 @@ from bridge import WAIVED, Site, begin, check_copying
 from checks import check, retry
 from clients import PATIENCE_S, find_ended, find_libraries, list_commands
 from deployment import ORIGINS, Apps
+from evacuate import WAIVE, Sick
 from guards import AFTER_LOSS
 from on_call import DONE, KILLED, Hold, Incident
 from servers import server_version
@@ -174,8 +175,45 @@ def two_regions(farshore, stop_at):
             bucket.check_received()
 
 
+ODD_CONSUMERS = {"wide": {"max_ack_pending": 5000}, "unacked": {"ack_policy": "none"},
+                 "pushed": {"ack_policy": "none", "deliver_subject": "pushed"}}
+
+
+def evacuated(farshore, stop_at):
+    """The origin serves its watchers until its delete. The copy then stays closed for longer than they take to retry."""
+    find_libraries()
+    with Sick(farshore, stop_at, origins=buckets("LIVE", "IDLE")) as site:
+        bucket, idle = Watched(site, "LIVE", "go", "py"), Watched(site, "IDLE")
+        idle.watchers = {f"IDLE-{language}": start(site, "IDLE", language, "watch:IDLE") for language in ("go", "py")}
+        idle.written.clear()
+        for name, config in ODD_CONSUMERS.items():
+            site.add_consumer(bucket.stream, name, **config)
+        site.ask(f"CONSUMER.RESET.{bucket.stream}.wide", {"seq": 2})
+        site.ask(f"CONSUMER.RESET.{bucket.stream}.unacked", {"seq": 2})
+        before = read_consumers(site, bucket.stream)
+        site.wait_until_saved(*ODD_CONSUMERS)
+        for each in (bucket, idle):
+            each.wait_until_counted()
+            hold = Hold(site, "mirror." + each.stream)
+            run = site.machine().begin("evacuate", "--streams", each.stream, waive=WAIVE, hold=hold)
+            check("the copy is closed", each.is_closed())
+            each.write("meanwhile")
+            site.pause(RETRY_S)
+            hold.release()
+            check("the run is DONE, and has held the watchers", run.wait().code == DONE and "2 watchers wait" in run.text, run.text)
+            each.write("afterwards")
+            each.check_received()
+        check("the bucket's consumers are as they were", read_consumers(site, bucket.stream) == before,
+              (before, read_consumers(site, bucket.stream)))
+
+
+def read_consumers(site, stream):
+    configs = {name: site.ask(f"CONSUMER.INFO.{stream}.{name}")["config"] for name in ODD_CONSUMERS}
+    return {name: {**config, "metadata": None} for name, config in configs.items()}
+
+
 def main(farshore, stop_at):
-    for part in parts.select([watchers, synced, two_regions]):
+    for part in parts.select([watchers, synced, two_regions, evacuated]):
         if server_version() < (2, 15):
             print("before nats-server 2.15, a bucket's copy is not closed: skipped")
             sys.exit(77)

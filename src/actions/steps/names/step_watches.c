@@ -11,10 +11,14 @@
 #include "actions/client/stream_bridge.h"
 #include "actions/client/watch_listener.h"
 #include "actions/steps/step_each.h"
+#include "farshore/base/clock.h"
 #include "farshore/core/formats/bucket_watch.h"
 #include "farshore/core/util/small_json.h"
 
-#define PERIOD_NS (11 * NS_PER_S) /* nats.go and nats.py retry every 10 s */
+#define PERIOD_NS (11 * NS_PER_S)             /* nats.go and nats.py retry every 10 s */
+constexpr int64_t PROMPTED_NS = 2 * NS_PER_S; /* by then a prompted watcher has retried */
+
+#define OF_OTHER_LIBRARY "a watcher is not of nats.go or nats.py"
 
 typedef enum fs_status put_config(struct json_span from, struct strbuf *out, struct err *err);
 
@@ -65,11 +69,38 @@ static enum fs_status hold_one(struct step_ctx *ctx, struct json_span config, vo
     return create_consumer(ctx, ctx->step->expect, watch_put_holding, config, err);
 }
 
+static enum fs_status prompt_one(struct step_ctx *ctx, struct json_span info, void *,
+                                 struct err *err)
+{
+    TEXT_BUF(config);
+    if (watch_kind_of(info) != WATCH_CAN_BE_HELD) {
+        return ST_OK;
+    }
+    TRY(watch_put_retry(info, &config, err));
+    return hold_one(ctx, json_span_buf(&config), NULL, err);
+}
+
+/* Make the watchers retry that the origin still serves. Those that have received nothing are held by this. */
+static enum fs_status prompt_served(struct step_ctx *ctx, bool *has_prompted, struct err *err)
+{
+    TEXT_BUF(list);
+    bool is_named = false, has_others = false;
+    TRY(api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list, &is_named, err));
+    for (struct json_list rows = json_list(json_span_buf(&list), ""); json_list_object(&rows);) {
+        enum watch_retry kind = watch_kind_of(rows.item);
+        *has_prompted = *has_prompted || kind == WATCH_CAN_BE_HELD;
+        has_others = has_others || kind == WATCH_CANNOT_BE_HELD;
+    }
+    TRY(step_each_row(ctx, &(struct step_rows){json_span_buf(&list), prompt_one, NULL, true}, err));
+    return has_others ? err_set(err, ST_REFUSED, OF_OTHER_LIBRARY) : ST_OK;
+}
+
 /* Hold the watchers until no further one retries. A watcher changes its inbox with each retry, so one
  * whose first heartbeat came too late is held in the next round. */
 static enum fs_status hold_retrying(struct step_ctx *ctx, bool *has_held, struct err *err)
 {
     int64_t period_ns = step_has_planned(ctx, WATCH_AWAITS) ? PERIOD_NS : 0;
+    int64_t prompted_ns = clock_mono_ns() + (*has_held ? PROMPTED_NS : 0);
     enum fs_status status = ST_OK;
     struct wait wait = wait_begin_stoppable(WAIT_WATCHES, ctx->is_stopping);
     while (wait_next(&wait)) {
@@ -88,10 +119,9 @@ static enum fs_status hold_retrying(struct step_ctx *ctx, bool *has_held, struct
                            "operator.app cannot subscribe to " JS_CONSUMER_CREATE
                            "> on a second connection");
         }
-        if (!has_new && (!retries.is_listening || retries.listened_ns >= period_ns)) {
-            return retries.has_others
-                       ? err_set(err, ST_REFUSED, "a watcher is not of nats.go or nats.py")
-                       : status;
+        bool has_waited = retries.listened_ns >= period_ns && clock_mono_ns() >= prompted_ns;
+        if (!has_new && (!retries.is_listening || has_waited)) {
+            return retries.has_others ? err_set(err, ST_REFUSED, OF_OTHER_LIBRARY) : status;
         }
     }
     return err_set(err, ST_TIMEOUT, "its watchers could not be held in time");
@@ -101,7 +131,9 @@ static enum fs_status hold_all(struct step_ctx *ctx, uint64_t *held, struct err 
 {
     uint64_t known = step_planned_u64(ctx, WATCH_COUNT);
     bool has_held = false;
-    TRY(hold_retrying(ctx, &has_held, err));
+    enum fs_status prompted =
+        step_has_planned(ctx, WATCH_PROMPTS) ? prompt_served(ctx, &has_held, err) : ST_OK;
+    TRY(status_first(prompted, hold_retrying(ctx, &has_held, err)));
     if (known == 0 && !has_held) {
         return ST_OK;
     }

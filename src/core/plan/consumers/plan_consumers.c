@@ -14,6 +14,7 @@
 #include "core/plan/plan_impl.h"
 #include "core/views/saved_config.h"
 #include "farshore/base/duration.h"
+#include "farshore/core/formats/bucket_watch.h"
 #include "farshore/core/formats/canary.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/ephemeral.h"
@@ -355,9 +356,13 @@ const char *plan_list_presets(struct plan *plan, const struct plan_stream *strea
                               const char *bridged)
 {
     const struct preset_rule rule = read_preset_rule(stream, serves);
+    bool is_closed = json_has(json_span_text(stream->record), WATCH_COUNT);
     struct plan_array presets = plan_array(plan);
     for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
          json_list_object(&rows);) {
+        if (is_closed && json_is_text(rows.item, "config.ack_policy", "none")) {
+            continue; /* the closed copy would refuse it, or give it a max_ack_pending */
+        }
         if (json_is_true(rows.item, "is_preset") || is_needed_at_once(&rule, rows.item) ||
             is_listed(bridged, rows.item)) {
             const char *row = plan_keep_json(plan, rows.item);

@@ -15,33 +15,16 @@
 #define UNCOUNTED "watches_uncounted" /* in the record: no observer has counted the watchers */
 #define BRIEF_BYTES (1 << 20)         /* a copy of this size is closed for a second or two */
 
-/* The closed copy must still accept the bucket's own consumers, as they are. */
-static bool has_fitting_consumers(const struct plan_ctx *ctx, const struct plan_stream *stream)
-{
-    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
-    for (uint32_t at = origin != NULL ? origin->first_consumer : ROW_NONE; at != ROW_NONE;
-         at = ctx->model->consumers[at].next) {
-        struct json_span config = json_span_text(ctx->model->consumers[at].raw);
-        if (json_is_text(config, "ack_policy", "none") ||
-            json_u64(config, "max_ack_pending") > WATCH_ACK_LIMIT) {
-            return false;
-        }
-    }
-    return origin != NULL;
-}
-
 void plan_put_watches(struct plan_ctx *ctx, const struct plan_stream *stream, struct json_out *out)
 {
-    if (!stream_is_bucket(stream->origin) || stream->is_promoted || stream->naming.is_drained ||
-        stream->recipe != RECIPE_IN_PLACE || !plan_survivors_have(ctx, 15)) {
+    if (!stream_is_bucket(stream->origin) || stream->recipe != RECIPE_IN_PLACE ||
+        !plan_survivors_have(ctx, 15)) {
         return;
     }
     const struct readers_view readers =
         view_readers(ctx->model, ctx->plan->from, stream->account, stream->origin);
-    if (has_fitting_consumers(ctx, stream)) {
-        json_uint(out, WATCH_COUNT, readers.is_known ? readers.ordered : 0);
-        JSON_ADD(out, JSON_IF(!readers.is_known, JSON_BOOL(UNCOUNTED, true)));
-    }
+    json_uint(out, WATCH_COUNT, readers.is_known ? readers.ordered : 0);
+    JSON_ADD(out, JSON_IF(!readers.is_known, JSON_BOOL(UNCOUNTED, true)));
 }
 
 int64_t plan_recorded_watches(const struct plan_stream *stream)
@@ -74,8 +57,14 @@ void plan_hold_watches(struct plan_ctx *ctx, const struct plan_stream *stream)
     step->expect = stream->mirror;
     step->undo = "not needed: its consumers are deleted with the interim stream";
     step_add_number(ctx->plan, step, WATCH_COUNT, (uint64_t)count);
+    bool may_have_watchers = plan_may_have_watchers(stream);
+    bool serves_all =
+        stream->naming.is_drained || plan_is_returned(ctx->plan, ctx->model, ctx->from);
+    bool serves_some = verb_has(ctx->plan->verb, VERB_EVACUATES) && may_have_watchers;
+    step_add_flag(ctx->plan, step, WATCH_PROMPTS, serves_all || serves_some);
     step_add_flag(ctx->plan, step, WATCH_AWAITS,
-                  plan_may_have_watchers(stream) || plan_recorded(stream, "bytes") > BRIEF_BYTES);
+                  !serves_all &&
+                      (may_have_watchers || plan_recorded(stream, "bytes") > BRIEF_BYTES));
 }
 
 /* CONSUMER.CREATE on the new stream for each watcher that is held. */
