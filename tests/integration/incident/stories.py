@@ -10,7 +10,17 @@ import time
 
 from audit import LAGGING, Books, Evidence, Isolation, Outage, audit, summarize
 from day import Day
-from faults import CUT_S, EXTRA_SERVER, IN_COPY, MINORITY_AWAY_S, PARTIAL_FAULTS, RETURNS, RUN_FAULTS, TWO_REGIONS, change_configs_unobserved
+from faults import (
+    CUT_S,
+    EXTRA_SERVER,
+    IN_COPY,
+    MINORITY_AWAY_S,
+    PARTIAL_FAULTS,
+    RETURNS,
+    RUN_FAULTS,
+    TWO_REGIONS,
+    change_configs_unobserved,
+)
 from isolation import BOTH_WAYS, INSIDE
 from mesh import pick_cuts
 from on_call import DONE, FAILED_OVER, HOME, SWITCHED, TAIL

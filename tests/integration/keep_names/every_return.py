@@ -105,7 +105,8 @@ def evacuation(*programs):
         leader = site.info("ORDERS")["cluster"]["leader"]
         dead = [leader, next(name for name in site.regions["east"] if name != leader)]
         strand(site, dead)
-        stores = pass_gates_at_each_step(site, dead[0], "evacuate", waive=["G4", "G25", "G33:*"], retry_on=SICK + AFTER_LOSS + AFTER_RESTART)
+        stores = pass_gates_at_each_step(site, dead[0], "evacuate", waive=["G4", "G25", "G33:*"],
+                                         retry_on=SICK + AFTER_LOSS + AFTER_RESTART)
         start_on_each(site, dead[0], stores)
 
 

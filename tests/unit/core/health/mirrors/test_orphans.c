@@ -221,6 +221,9 @@ static void a_mirror_with_a_lower_limit_is_a_problem_with_its_command(void **)
     streams[ORIGIN].more = ",\"max_msgs\":100000";
     pass(20);
     assert_string_equal(remedy_of_lower_limit(), "Run `farshore plan repair --streams ORDERS`");
+    streams[MIRROR].more = ",\"mirror\":{},\"max_msgs\":200"; /* a team's own */
+    pass(20);
+    assert_non_null(remedy_of_lower_limit());
     streams[MIRROR].more = MARKED ",\"max_msgs\":100000";
     pass(5);
     assert_null(remedy_of_lower_limit());
