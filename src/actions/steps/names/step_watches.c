@@ -13,6 +13,7 @@
 #include "actions/steps/step_each.h"
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/bucket_watch.h"
+#include "farshore/core/formats/js_errors.h"
 #include "farshore/core/util/small_json.h"
 
 #define PERIOD_NS (11 * NS_PER_S)             /* nats.go and nats.py retry every 10 s */
@@ -36,7 +37,8 @@ static enum fs_status create_consumer(struct step_ctx *ctx, const char *stream, 
     TRY(strbuf_check(&body, err));
     TRY(step_change(ctx, JS_SUBJECT(JS_CONSUMER_CREATE, stream, name), body.text, &reply, err));
     if (reply.outcome != OUTCOME_OK) {
-        return err_set(err, ST_REFUSED, "%s", reply.text);
+        bool may_pass = reply.outcome == OUTCOME_UNKNOWN || reply.code == JS_ERR_NO_META_LEADER;
+        return err_set(err, may_pass ? ST_TIMEOUT : ST_REFUSED, "%s", reply.text);
     }
     return ST_OK;
 }
@@ -63,10 +65,17 @@ static enum fs_status list_holding(struct step_ctx *ctx, struct strbuf *list, ui
 
 /* ---- HOLD_WATCHES ---- */
 
+/* A server that returns can cause an election. The delete has to wait for its end too. */
 static enum fs_status hold_one(struct step_ctx *ctx, struct json_span config, void *,
                                struct err *err)
 {
-    return create_consumer(ctx, ctx->step->expect, watch_put_holding, config, err);
+    struct wait wait = wait_begin_stoppable(WAIT_WATCHES, ctx->is_stopping);
+    enum fs_status status = ST_OK;
+    do {
+        err_reset(err);
+        status = create_consumer(ctx, ctx->step->expect, watch_put_holding, config, err);
+    } while (status == ST_TIMEOUT && wait_retry(&wait));
+    return status;
 }
 
 static enum fs_status prompt_one(struct step_ctx *ctx, struct json_span info, void *,
@@ -85,7 +94,15 @@ static enum fs_status prompt_served(struct step_ctx *ctx, bool *has_prompted, st
 {
     TEXT_BUF(list);
     bool is_named = false, has_others = false;
-    TRY(api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list, &is_named, err));
+    struct wait wait = wait_begin_stoppable(WAIT_WATCHES, ctx->is_stopping);
+    enum fs_status status = ST_OK;
+    do {
+        err_reset(err);
+        strbuf_reset(&list);
+        status = api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, &list,
+                                    &is_named, err);
+    } while (status == ST_TIMEOUT && wait_retry(&wait));
+    TRY(status);
     for (struct json_list rows = json_list(json_span_buf(&list), ""); json_list_object(&rows);) {
         enum watch_retry kind = watch_kind_of(rows.item);
         *has_prompted = *has_prompted || kind == WATCH_CAN_BE_HELD;
