@@ -79,6 +79,7 @@ class Outage:
     floors: dict = dataclasses.field(default_factory=dict)  # by stream and consumer: it continues after this sequence
     redelivery: dict = dataclasses.field(default_factory=dict)  # for a queue, also a number of messages
     copied: dict = dataclasses.field(default_factory=dict)  # the reconcile appends so many, which consumers get as new ones
+    filled: dict = dataclasses.field(default_factory=dict)  # and the failover itself so many, from a stream that sources them
     bridged: set = dataclasses.field(default_factory=set)  # the streams whose consumers run on the promoted mirror until a hand-over
     named: set = dataclasses.field(default_factory=set)  # the words in the findings of the failover's guards
     short_gaps: set = dataclasses.field(default_factory=set)  # the streams whose gap in the sequences may not suffice
@@ -406,7 +407,7 @@ def check_redelivery(books):
             yield f"{consumer} got messages again that no plan stated: {sample(unstated)}"
         if replayed and len(replayed) > outage.redelivery.get(name, math.inf):
             yield f"{consumer} got messages again: {sample(replayed)}; the plan stated at most {outage.redelivery[name]}"
-        if copied and len(copied) > outage.copied.get(name, 0):
+        if copied and len(copied) > outage.copied.get(name, 0) + outage.filled.get(name, 0):
             yield f"{consumer} got unreplicated messages again: {sample(copied)}; the reconcile stated {outage.copied.get(name, 0)}"
 
 

@@ -306,6 +306,7 @@ class Story:
             self.await_run(self.leaving_verb, "leaving", "west")
             self.responder.follow(FAILED_OVER, *[HOME] * may_return, after=["the outage"])
         self.outage.failed_over_at = time.time()
+        self.note_filled()
         self.tenants.strand(self.outage.loss)
         if site.observer.poll() is not None:
             site.start_observer()
@@ -316,6 +317,12 @@ class Story:
         if schedule.large and schedule.topology == "gateways" and server_version() >= (2, 14) and "BULK" not in self.outage.bridged:
             sys.exit("no plan has bridged BULK, so the incident proves nothing about a bridge")
         self.tenants.reach("away", "west")
+
+    def note_filled(self):
+        """A run takes unreplicated messages from the streams that source them. Consumers get those again, as after a reconcile."""
+        for run in self.responder.runs:
+            for name, count in re.findall(r"OK +fill\.(\w+): messages added: (\d+)", run.text):
+                self.outage.filled[name] = max(self.outage.filled.get(name, 0), int(count))
 
     def with_meta_leader(self, action):
         """No mirror can be read and no stream created without a meta leader, which two equal regions get only from the run's rescue."""
