@@ -20,6 +20,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         last = runs.last;
     }
     FS_ASSERT(holes_count(&sample, holes_find_newest(&sample, 1, size)) <= size);
+    for (struct hole_subjects each = hole_subjects_of(&sample); hole_subjects_next(&each);) {
+        FS_ASSERT(each.subject[0] != '\0' && each.last_seq > 0);
+    }
     FS_ASSERT(holes_are_of(&sample, sample.created_ns));
     return 0;
 }

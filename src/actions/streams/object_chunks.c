@@ -12,6 +12,7 @@
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/util/small_json.h"
 #include "stream_reader.h"
+#include "subject_list.h"
 
 #define ID_BYTES 256
 #define TOKEN_BYTES 4096 /* a server's default limit for a whole protocol line */
@@ -228,37 +229,20 @@ static void find_old_names(struct object_metadata *out)
 
 /* ---- lists ---- */
 
-/* Take one page of subjects, and advance *offset past it. */
-static enum fs_status take_page(struct json_span page, size_t prefix_length, uint64_t *offset,
-                                struct object_ids *out, struct err *err)
-{
-    char subject[OBJECT_SUBJECT_BYTES];
-    enum fs_status status = ST_OK;
-    struct json_reader in = json_reader(json_get(page, "state.subjects"));
-    for (bool is_open = json_next(&in) == JSON_OBJECT; is_open && status == ST_OK && json_key(&in);
-         ++*offset) {
-        size_t length = in.token_length < sizeof(subject) ? json_token_exact(&in, subject) : 0;
-        (void)json_read_span(&in);
-        if (length > prefix_length && length - prefix_length < ID_BYTES / 2 &&
-            strcspn(subject + prefix_length, "*>") == length - prefix_length) {
-            status = add_id(out, subject + prefix_length, err);
-        }
-    }
-    return status;
-}
-
 enum fs_status object_list_chunks(const struct object_store *store, struct object_ids *out,
                                   struct err *err)
 {
-    API_REPLY(page);
-    struct body body = {"subjects_filter", "C", "*", "offset", 0};
-    size_t prefix_length = strlen("$O..C.") + strlen(store->bucket);
-    for (bool is_last = false; !is_last;) {
-        uint64_t first = body.number;
-        TRY(request(store, NULL, JS_STREAM_INFO, &body, &page, err));
-        struct json_span info = json_span_buf(&page.body);
-        TRY(take_page(info, prefix_length, &body.number, out, err));
-        is_last = body.number == first || body.number >= json_u64(info, "total");
+    char filter[OBJECT_SUBJECT_BYTES];
+    AUTO(subject_list_end) struct subject_list list = {0};
+    (void)snprintf(filter, sizeof(filter), "$O.%s.C.*", store->bucket);
+    const struct subject_query query = {store->api, store->region, store->stream, filter};
+    TRY(subject_list_read(&query, &list, err));
+    for (size_t i = 0; i < list.count; i++) {
+        const char *subject = list.rows[i].subject;
+        const char *id = subject + strnlen(subject, strlen(filter) - 1);
+        if (id[0] != '\0' && strlen(id) < ID_BYTES / 2 && strpbrk(id, "*>") == NULL) {
+            TRY(add_id(out, id, err));
+        }
     }
     sort_ids(out);
     return ST_OK;

@@ -8,20 +8,16 @@
  *        repeated: the next comparison shows what is left.
  * See:   eraser_impl.h; tests/integration/setup/erase_removed.py
  */
-#include <stdlib.h>
 #include <string.h>
 
 #include "actions/client/api_erase.h"
-#include "actions/client/bulk.h"
 #include "eraser_impl.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
-#include "farshore/base/hash.h"
-#include "farshore/core/formats/info_lists.h"
 #include "farshore/core/util/small_json.h"
+#include "purged_subjects.h"
 
-#define DELETES_MOST 64      /* for more, the subjects are compared first */
-#define SUBJECTS_MOST 100000 /* JSMaxSubjectDetails: one reply has no more */
+#define DELETES_MOST 64 /* for more, the subjects are compared first */
 #define SEND_NS (3 * NS_PER_S)
 
 struct sender {
@@ -33,7 +29,7 @@ struct sender {
     size_t count;
     struct request {
         struct api_erasure erasure;
-        char subject[NATS_SUBJECT_BYTES];
+        char subject[HOLES_SUBJECT_BYTES];
         struct api_reply reply;
         struct err err;
     } requests[ERASER_TOGETHER];
@@ -119,112 +115,22 @@ static uint64_t purge_prefix(struct sender *sender)
 
 /* ---- by subject ---- */
 
-struct subjects {
-    struct sender *sender;
-    uint64_t *hashes; /* of the origin's subjects, sorted. A collision only spares a subject. */
-    size_t count, capacity;
-};
-
-static int compare_hashes(const void *a, const void *b)
-{
-    const uint64_t *left = a, *right = b;
-    return (*left > *right) - (*left < *right);
-}
-
-static void note_subject(struct json_reader *in, void *target)
-{
-    struct subjects *subjects = target;
-    char subject[NATS_SUBJECT_BYTES];
-    (void)json_token_text(in, subject, sizeof(subject));
-    if (subjects->count < subjects->capacity) {
-        subjects->hashes[subjects->count] = hash_text(HASH_SEED, subject);
-    }
-    subjects->count++;
-}
-
-static void purge_subject(struct json_reader *in, void *target)
-{
-    struct subjects *subjects = target;
-    struct sender *sender = subjects->sender;
-    char subject[NATS_SUBJECT_BYTES];
-    (void)json_token_text(in, subject, sizeof(subject));
-    uint64_t hash = hash_text(HASH_SEED, subject);
-    /* A backslash can only come from text_clean(). */
-    if (sender->status == ST_OK && subject[0] != '\0' && strpbrk(subject, "*>\\") == NULL &&
-        bsearch(&hash, subjects->hashes, subjects->count, sizeof(hash), compare_hashes) == NULL) {
-        add(sender, sender->row->stays_seq - 1, true, subject);
-    }
-}
-
-static bool query_subjects_from(const struct copy_pair *pair, struct copy_stream stream,
-                                uint64_t offset, struct api_reply *reply)
-{
-    const char *body = JSON_BODY(JSON_TEXT("subjects_filter", ">"), JSON_UINT("offset", offset));
-    return copy_query(pair, JS_STREAM_INFO, stream, body, reply, NULL) == ST_OK;
-}
-
-/*
- * False also if the list of the stream's `count` subjects is too large. A request cannot limit its page, so
- * only the last one can be short, and the list's size is estimated from that.
- */
-static bool query_subjects(struct sender *sender, struct copy_stream stream, uint64_t count,
-                           struct api_reply *reply)
-{
-    constexpr uint64_t SAMPLED = 64;
-    constexpr size_t ESCAPES_BYTES = 2; /* an advisory escapes the quotes */
-    const struct copy_pair *pair = &sender->scan->pair;
-    if (count > SAMPLED) {
-        if (!query_subjects_from(pair, stream, count - SAMPLED, reply)) {
-            return false;
-        }
-        size_t mean_bytes =
-            json_get(json_span_buf(&reply->body), "state.subjects").length / SAMPLED;
-        size_t each_bytes = mean_bytes + mean_bytes / 4 + ESCAPES_BYTES;
-        if (!info_list_fits(count, each_bytes, bulk_payload(pair->api, stream.region))) {
-            return false;
-        }
-    }
-    return query_subjects_from(pair, stream, 0, reply);
-}
-
-/* False unless this is the whole list of the origin that was compared, and that origin is still intact. */
-static bool read_origin_subjects(struct subjects *subjects, struct json_span info)
-{
-    static const struct json_field fields[] = {{"subjects", JSON_AS_MAP(note_subject)}, {0}};
-    const struct copy_scan *scan = subjects->sender->scan;
-    const struct stream_info origin = stream_info_of(info);
-    subjects->capacity = json_u64(info, "total");
-    if (subjects->capacity == 0 || subjects->capacity > SUBJECTS_MOST ||
-        origin.created_ns != scan->origin.created_ns || !origin.is_led ||
-        origin.state.last_seq < scan->origin.last_seq) {
-        return false;
-    }
-    subjects->hashes = calloc(subjects->capacity, sizeof(*subjects->hashes));
-    if (subjects->hashes == NULL || !json_decode(origin.raw_state, fields, subjects) ||
-        subjects->count != subjects->capacity) {
-        return false;
-    }
-    qsort(subjects->hashes, subjects->count, sizeof(*subjects->hashes), compare_hashes);
-    return true;
-}
-
 static void purge_subjects(struct sender *sender)
 {
-    static const struct json_field fields[] = {{"subjects", JSON_AS_MAP(purge_subject)}, {0}};
     const struct copy_scan *scan = sender->scan;
-    uint64_t in_origin = json_u64(json_span_buf(&scan->origin_info.body), "state.num_subjects");
-    uint64_t in_mirror = json_u64(json_span_buf(&scan->mirror_info.body), "state.num_subjects");
-    struct subjects subjects = {.sender = sender};
-    API_REPLY(reply);
-    if (in_origin <= SUBJECTS_MOST && in_mirror > 1 &&
-        sender->row->chosen.ranges[0].first < sender->row->stays_seq &&
-        query_subjects(sender, scan->pair.origin, in_origin, &reply) &&
-        read_origin_subjects(&subjects, json_span_buf(&reply.body)) &&
-        query_subjects(sender, scan->pair.mirror, in_mirror, &reply)) {
-        (void)json_decode(json_get(json_span_buf(&reply.body), "state"), fields, &subjects);
-        flush(sender);
+    AUTO(subject_lists_end) struct subject_lists lists = {0};
+    if (json_u64(json_span_buf(&scan->mirror_info.body), "state.num_subjects") <= 1 ||
+        sender->row->chosen.ranges[0].first >= sender->row->stays_seq ||
+        subject_lists_query(scan, &lists, &(struct err){0}) != ST_OK || lists.origin.count == 0) {
+        return;
     }
-    free(subjects.hashes);
+    for (size_t i = 0; sender->status == ST_OK && i < lists.mirror.count; i++) {
+        const char *subject = lists.mirror.rows[i].subject;
+        if (holes_can_name_subject(subject) && subject_list_find(&lists.origin, subject) == 0) {
+            add(sender, sender->row->stays_seq - 1, true, subject);
+        }
+    }
+    flush(sender);
 }
 
 /* ---- one by one ---- */

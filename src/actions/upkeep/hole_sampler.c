@@ -25,13 +25,14 @@
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
+#include "purged_subjects.h"
 
 #define TOGETHER 16
 #define RUNS_MOST 20000 /* in one sample */
 #define STORED_BYTES_MOST ((size_t)512 << 10)
 #define REST_FOR_MIRROR_NS (50 * NS_PER_MS) /* for each one that has a hint */
 #define REST_FOR_GAP_NS (200 * NS_PER_US)   /* so a stream's lists take 40 KB/s of the link */
-#define REST_FOR_BYTE_NS (30 * NS_PER_US)   /* and so does the stored value */
+#define REST_FOR_BYTE_NS (30 * NS_PER_US)   /* and so do its subjects and the stored value */
 #define REST_FOR_FAILURE_NS (5 * NS_PER_S)
 #define REST_MOST_NS NS_PER_MINUTE
 #define RELOAD_NS NS_PER_MINUTE /* another observer may have been active meanwhile */
@@ -43,6 +44,7 @@ struct sampled {
     char *usable, *pending; /* JSON; NULL if there is none */
     uint64_t content;       /* a hash of what the newer one says */
     uint64_t digest;        /* of the hint at that time */
+    uint64_t removals;      /* a hash of what the origin had removed at the last partial sample */
     int64_t listed_ns, rests_until_ns;
     struct removed_memory gaps;
 };
@@ -65,7 +67,7 @@ static void drop_samples(struct sampled *row)
     free(row->usable);
     free(row->pending);
     row->usable = row->pending = NULL;
-    row->content = 0;
+    row->content = row->removals = 0;
 }
 
 static void drop_rows(struct hole_sampler *sampler)
@@ -188,9 +190,32 @@ static bool is_confirmed_by_replicas(const struct eraser_turn *turn, const struc
            copy_prove_replicas(scan, &(struct err){0}) == ST_OK;
 }
 
-/* False if the comparison must be repeated. */
+/* What a sample says stays true, unless the origin has got messages back. Zeroed if there is none. */
+static struct holes_sample find_earlier(const struct sampled *row, const struct copy_scan *scan)
+{
+    const struct copy_state *origin = &scan->origin;
+    struct holes_sample sample;
+    bool is_true = holes_sample_read(json_span_text(row->usable), &sample) &&
+                   holes_are_of(&sample, scan->mirror.created_ns) &&
+                   origin->created_ns <= sample.at_ns && origin->first_seq >= sample.first_seq &&
+                   origin->last_seq >= sample.last_seq &&
+                   origin->last_seq - origin->msgs >= sample.ever_removed;
+    return is_true ? sample : (struct holes_sample){0};
+}
+
+/* The comparison has found nothing after the origin's first message. */
+static void keep_holes(const struct holes_sample *earlier, struct copy_scan *scan)
+{
+    for (struct hole_runs runs = hole_runs_of(earlier, scan->origin.first_seq);
+         hole_runs_next(&runs);) {
+        seq_set_add(&scan->excess, (struct seq_range){runs.first, runs.last, runs.first});
+    }
+}
+
+/* False if the comparison must be repeated. `lists` is NULL unless the sample is partial. */
 static bool take_comparison(const struct eraser_turn *turn, struct sampled *row,
-                            const struct removed *removed, struct json_span consumers)
+                            const struct removed *removed, const struct subject_lists *lists,
+                            struct json_span consumers)
 {
     const struct copy_scan *scan = &removed->scan;
     const struct stream_config config = stream_config_of(copy_config_of(&scan->origin_info));
@@ -202,17 +227,25 @@ static bool take_comparison(const struct eraser_turn *turn, struct sampled *row,
              JSON_INT("created_ns", scan->mirror.created_ns));
     uint64_t holes =
         put_holes(&scan->excess, origin->msgs > 0 ? origin->first_seq : origin->last_seq + 1, &out);
+    uint64_t last_seq = find_last_needed(removed);
+    if (lists != NULL) {
+        const struct holes_sample earlier = find_earlier(row, scan);
+        purged_subjects_put(scan, lists, &earlier, &out);
+        last_seq = lists->origin_seq > last_seq ? lists->origin_seq : last_seq;
+    }
     /* Without all the holes, finished jobs would pass for given-up ones. */
-    if (config.is_queue && scan->excess.count <= RUNS_MOST && !removed->has_too_many_gaps) {
+    if (config.is_queue && scan->excess.count <= RUNS_MOST && lists == NULL) {
         put_floors(consumers, &out);
     }
     /* A failover uses no sample from before its origin's creation. */
     uint64_t content = hash_u64(hash_text(HASH_SEED, text.text), (uint64_t)origin->created_ns);
-    JSON_ADD(&out, JSON_UINT("last_seq", find_last_needed(removed)),
+    JSON_ADD(&out, JSON_UINT("last_seq", last_seq),
+             JSON_UINT("ever_removed", origin->last_seq - origin->msgs),
              JSON_INT("at_ns", clock_wall_ns()));
     json_close(&out, '}');
     /* The model has an origin's first sequence, which is enough unless a lost write has moved it. */
-    bool is_needed = holes > 0 || (config.replaces_messages && scan->excess.total > 0) ||
+    bool is_needed = holes > 0 || lists != NULL ||
+                     (config.replaces_messages && scan->excess.total > 0) ||
                      (config.is_queue && origin->msgs > 0);
     bool is_done = !text.has_failed && (!is_needed || content == row->content);
     if (is_done && !is_needed) {
@@ -221,7 +254,31 @@ static bool take_comparison(const struct eraser_turn *turn, struct sampled *row,
         row->pending = strdup(text.text);
         is_done = row->pending != NULL;
         row->content = is_done ? content : 0;
+        row->removals = 0;
     }
+    return is_done;
+}
+
+/* Where the gaps are too many to list, compare the subjects, but only after a further removal. */
+static bool take_partial(const struct eraser_turn *turn, struct sampled *row,
+                         struct removed *removed, uint64_t *reply_bytes)
+{
+    struct copy_scan *scan = &removed->scan;
+    AUTO(subject_lists_end) struct subject_lists lists = {0};
+    uint64_t removals = hash_u64(hash_u64(HASH_SEED, (uint64_t)scan->mirror.created_ns),
+                                 scan->origin.last_seq - scan->origin.msgs);
+    if (removals == row->removals) {
+        return true;
+    }
+    enum fs_status status = stream_config_of(copy_config_of(&scan->mirror_info)).deny_purge
+                                ? ST_OK
+                                : subject_lists_query(scan, &lists, &(struct err){0});
+    *reply_bytes = lists.reply_bytes;
+    const struct holes_sample earlier = find_earlier(row, scan);
+    keep_holes(&earlier, scan);
+    bool is_done = status == ST_OK && !scan->excess.has_failed &&
+                   take_comparison(turn, row, removed, &lists, (struct json_span){0});
+    row->removals = is_done ? removals : 0;
     return is_done;
 }
 
@@ -253,6 +310,7 @@ static void sample_row(void *context, size_t index)
                                    .mirror = {mirror->region, mirror->name}};
     AUTO(removed_end) struct removed removed = {0};
     struct err err = {0};
+    uint64_t subjects_bytes = 0;
     TEXT_BUF(consumers);
     bool is_read =
         (!mirror->is_of_queue || api_list_consumers(pair.api, mirror->origin_region, mirror->origin,
@@ -262,13 +320,16 @@ static void sample_row(void *context, size_t index)
     if (is_read && !(is_queue && is_in_release(&removed.scan, json_span_buf(&consumers)))) {
         settle_pending(row, &removed.scan.mirror);
         if (row->pending == NULL &&
-            take_comparison(turn, row, &removed, json_span_buf(&consumers))) {
+            (removed.has_too_many_gaps
+                 ? take_partial(turn, row, &removed, &subjects_bytes)
+                 : take_comparison(turn, row, &removed, NULL, json_span_buf(&consumers)))) {
             row->digest = mirror->digest;
         }
         settle_pending(row, &removed.scan.mirror);
     }
     int64_t rest_ns = wide_later(wide_scale(wide_signed(removed.listed_gaps), REST_FOR_GAP_NS, 1),
                                  is_read || removed.is_deleted ? 0 : REST_FOR_FAILURE_NS);
+    rest_ns = wide_add(rest_ns, wide_scale(wide_signed(subjects_bytes), REST_FOR_BYTE_NS, 1));
     row->digest = removed.is_deleted ? mirror->digest : row->digest;
     row->rests_until_ns =
         clock_mono_ns() + wide_later(wide_least(rest_ns, REST_MOST_NS),

@@ -5,7 +5,10 @@
  */
 #include "farshore/core/formats/saved_holes.h"
 
+#include <string.h>
+
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/formats/created_time.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -20,6 +23,8 @@ bool holes_sample_read(struct json_span json, struct holes_sample *out)
         {"first_seq", JSON_AS_U64(struct holes_sample, first_seq)},
         {"last_seq", JSON_AS_U64(struct holes_sample, last_seq)},
         {"unlisted", JSON_AS_U64(struct holes_sample, unlisted)},
+        {"ever_removed", JSON_AS_U64(struct holes_sample, ever_removed)},
+        {HOLES_SUBJECTS, JSON_AS_SPAN(struct holes_sample, subjects)},
         {"floors", JSON_AS_SPAN(struct holes_sample, floors)},
         {0}};
     *out = (struct holes_sample){.raw = json};
@@ -99,4 +104,42 @@ uint64_t holes_find_newest(const struct holes_sample *sample, uint64_t from, uin
         count -= passed;
     }
     return from;
+}
+
+bool holes_can_name_subject(const char *subject)
+{
+    size_t length = strlen(subject);
+    /* In a subject that was read from a sample, a backslash may come from text_clean(). */
+    return length > 0 && length < HOLES_SUBJECT_BYTES && strpbrk(subject, "*> \\") == NULL &&
+           text_is_clean(subject, length);
+}
+
+struct hole_subjects hole_subjects_of(const struct holes_sample *sample)
+{
+    return (struct hole_subjects){.entries = json_list(sample->subjects, "")};
+}
+
+bool hole_subjects_next(struct hole_subjects *subjects)
+{
+    while (json_list_object(&subjects->entries)) {
+        struct json_span entry = subjects->entries.item;
+        subjects->last_seq = json_u64(entry, "last_seq");
+        subjects->messages = json_u64(entry, "messages");
+        if (json_get_text(entry, "subject", subjects->subject, sizeof(subjects->subject)) &&
+            holes_can_name_subject(subjects->subject) && subjects->last_seq > 0 &&
+            subjects->last_seq < SEQ_MOST && subjects->messages < SEQ_MOST) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t holes_count_purged(const struct holes_sample *sample)
+{
+    uint64_t count = 0;
+    for (struct hole_subjects each = hole_subjects_of(sample);
+         count < SEQ_MOST && hole_subjects_next(&each);) {
+        count += each.messages;
+    }
+    return count;
 }

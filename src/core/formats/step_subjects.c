@@ -80,7 +80,7 @@ DECLARE(prove, LIST(PROVES(REQUIRED)), .failover = MIRROR, .recipe = RECIPE_REST
 #define CANCELS(need) SYS(need, JS_CANCEL_MOVE "{account}.{stream}")
 DECLARE(cancel_move, LIST(UPDATES, CANCELS(REQUIRED)));
 DECLARE(fence, LIST(SETS_SUBJECTS, CANCELS(SOMETIMES)), .failover = ORIGIN, .reclaim = MIRROR);
-DECLARE(unfence, LIST(SETS_SUBJECTS));
+DECLARE(unfence, LIST(SETS_SUBJECTS, FETCHES("{stream}")));
 DECLARE(promote, LIST(UPDATES, STREAM(SOMETIMES, "NAMES"), STREAM(SOMETIMES, "CREATE.{stream}")),
         .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_IN_PLACE);
 /* A promotion creates the placeholder under this entry, and goes on if that is denied. */

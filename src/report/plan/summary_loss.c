@@ -303,6 +303,8 @@ static void add_holes(struct summary *summary)
             struct json_span sample = json_span_text(plan_step_value(step, HOLES_SAMPLE));
             count = wide_add(count, wide_signed(json_u64(
                                         json_span_text(plan_step_value(step, HOLES_COUNT)), "")));
+            count = wide_add(count, wide_signed(json_u64(
+                                        json_span_text(plan_step_value(step, HOLES_PURGED)), "")));
             unlisted = wide_add(unlisted, wide_signed(json_u64(sample, "unlisted")));
         }
     }

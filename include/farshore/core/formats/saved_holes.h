@@ -10,6 +10,11 @@
  * The origin had nothing before first_seq. From there on, `holes` counts in turn the sequences that are not
  * erased and those that are: here 9 to 18, and 20 to 65.
  *
+ * Where the gaps are too many to list, the sample is *partial*. It keeps the holes that were known, and adds
+ * the subjects whose messages up to a sequence are all removed:
+ *
+ *   "subjects":[{"subject":"orders.acme","last_seq":200002,"messages":200000}]
+ *
  * Source  docs/develop/stored-formats.md "State bucket"
  */
 #ifndef FARSHORE_CORE_SAVED_HOLES_H
@@ -18,11 +23,14 @@
 #include "farshore/core/util/json_decode.h"
 
 #define HOLES_SAMPLES "samples" /* the stored value's array; a mirror's newer sample comes first */
+#define HOLES_SUBJECTS "subjects"
+#define HOLES_SUBJECT_BYTES 1024 /* with its NUL */
 
 /* The values of the step that erases them. */
 #define HOLES_SAMPLE "sample"
 #define HOLES_FROM "from_seq"
 #define HOLES_COUNT "messages"
+#define HOLES_PURGED "purged" /* the messages of the sample's subjects */
 #define HOLES_BY_SUBJECT                                                                           \
     "by_subject" /* the origin removed a message only with the older ones of its subject */
 
@@ -41,6 +49,8 @@ struct holes_sample {
     uint64_t first_seq;
     uint64_t last_seq; /* of the origin's newest message, which may have replaced a removed one */
     uint64_t unlisted; /* further holes, for which the sample had no room */
+    uint64_t ever_removed; /* by the origin in its life, which only a restore lowers; 0 unknown */
+    struct json_span subjects; /* only a partial sample has any text here */
     /* Of a work queue, by the name of each consumer with max_deliver: up to this sequence, the queue held
      * only those of its jobs that it had given up. */
     struct json_span floors;
@@ -74,5 +84,26 @@ uint64_t holes_count(const struct holes_sample *sample, uint64_t from);
 
 /* The lowest sequence, at least `from`, from which on there are at most `most` holes. */
 uint64_t holes_find_newest(const struct holes_sample *sample, uint64_t from, uint64_t most);
+
+static inline bool holes_are_partial(const struct holes_sample *sample)
+{
+    return sample->subjects.length > 0;
+}
+
+/* Is it one literal subject, which a sample stores unchanged? A purge of any other could take too much. */
+bool holes_can_name_subject(const char *subject);
+
+/* The purged subjects of a partial sample. The walk skips an entry that is not valid. */
+struct hole_subjects {
+    struct json_list entries;
+    char subject[HOLES_SUBJECT_BYTES];
+    uint64_t last_seq, messages;
+};
+
+struct hole_subjects hole_subjects_of(const struct holes_sample *sample);
+bool hole_subjects_next(struct hole_subjects *subjects);
+
+/* About how many messages they have in the mirror. The sample's holes may be among them. */
+uint64_t holes_count_purged(const struct holes_sample *sample);
 
 #endif

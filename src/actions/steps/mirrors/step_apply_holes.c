@@ -16,6 +16,7 @@
 
 #define DELETES_TOGETHER 1024
 #define GETS_TOGETHER 128 /* their replies have the payloads */
+#define PURGES_TOGETHER 128
 #define REPLY_NS (10 * NS_PER_S)
 #define DELETE_DENIED "message delete not permitted"
 
@@ -50,7 +51,7 @@ static enum fs_status take_reply(struct erasing *self, const struct nats_event *
         return is_there ? erase(self, event->number, text) : ST_OK;
     }
     if (json_is_true(body, "success")) {
-        self->erased += self->is_by_subject ? json_u64(body, "purged") : 1;
+        self->erased += json_has(body, "purged") ? json_u64(body, "purged") : 1;
         return ST_OK;
     }
     (void)json_get_text(body, "error.description", text, sizeof(text));
@@ -90,10 +91,27 @@ static enum fs_status add(struct erasing *self, uint64_t seq)
     return is_full ? flush(self) : ST_OK;
 }
 
+static enum fs_status purge_subjects(struct erasing *self, const struct holes_sample *sample)
+{
+    for (struct hole_subjects each = hole_subjects_of(sample); hole_subjects_next(&each);) {
+        if (step_is_stopping(self->ctx)) {
+            return err_set(self->err, ST_TIMEOUT, "the erasing was interrupted");
+        }
+        uint64_t number = self->count++;
+        self->seqs[number] = each.last_seq;
+        TRY(erase(self, number, each.subject));
+        if (self->count == PURGES_TOGETHER) {
+            TRY(flush(self));
+        }
+    }
+    return flush(self);
+}
+
 static enum fs_status erase_runs(struct erasing *self, const struct holes_sample *sample,
                                  struct step_ctx *ctx)
 {
     TRY(bulk_open_writer(ctx->api, ctx->step->region, DELETES_TOGETHER, &self->bulk, self->err));
+    TRY(purge_subjects(self, sample));
     struct hole_runs runs = hole_runs_of(sample, step_planned_u64(ctx, HOLES_FROM));
     while (hole_runs_next(&runs)) {
         for (uint64_t seq = runs.first; seq <= runs.last; seq++) {

@@ -22,11 +22,17 @@
 #define RECENT_NS (5 * NS_PER_MINUTE) /* an upload does not pause for longer */
 #define URGENT_NAMES_MOST 32          /* applications wait for each of these purges */
 
-static bool was_removed(const struct step_ctx *ctx, uint64_t seq)
+static bool was_removed(const struct step_ctx *ctx, const char *id, uint64_t seq)
 {
     struct holes_sample sample;
     if (seq == 0 || !holes_sample_read(step_planned(ctx, HOLES_SAMPLE), &sample)) {
         return false;
+    }
+    for (struct hole_subjects each = hole_subjects_of(&sample); hole_subjects_next(&each);) {
+        const char *token = strrchr(each.subject, '.');
+        if (seq <= each.last_seq && token != NULL && text_equal(token + 1, id)) {
+            return true;
+        }
     }
     struct hole_runs runs = hole_runs_of(&sample, seq);
     return hole_runs_next(&runs) && runs.first <= seq;
@@ -42,7 +48,7 @@ static enum fs_status prune_chunks(struct step_ctx *ctx, const struct object_sto
     TRY(object_find_chunk(store, id, &seq, &at_ns, err));
     bool is_old = seq > 0 && seq < metadata->last_seq &&
                   (step_has_planned(ctx, "was_caught_up") || at_ns < metadata->last_ns - RECENT_NS);
-    return (is_old || was_removed(ctx, seq))
+    return (is_old || was_removed(ctx, id, seq))
                ? object_purge_chunks(store, &ctx->right, id, seq, purged, err)
                : ST_OK;
 }

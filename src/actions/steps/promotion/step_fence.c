@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "actions/steps/step.h"
+#include "actions/streams/subject_list.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/lifted_limits.h"
@@ -220,20 +221,11 @@ static bool are_subjects_within(struct step_ctx *ctx, const struct stream_info *
     if (messages <= most || (subjects <= messages && messages - subjects < most)) {
         return true; /* even if all other subjects have only one message */
     }
-    const char *subject = JS_SUBJECT(JS_STREAM_INFO, ctx->step->stream);
-    API_REPLY(reply);
-    bool is_within = subjects > 0;
-    for (uint64_t offset = 0, count = 0; is_within && offset < subjects;) {
-        uint64_t before = offset;
-        const char *body =
-            JSON_BODY(JSON_TEXT("subjects_filter", ">"), JSON_UINT("offset", offset));
-        is_within = step_query(ctx, subject, body, &reply) == STEP_CHECK_YES;
-        struct json_reader in = json_reader(json_get(step_info_of(&reply).raw_state, "subjects"));
-        for (is_within = is_within && json_enter_object(&in); is_within && json_key(&in);
-             offset++) {
-            is_within = json_read_u64(&in, &count) && count <= most;
-        }
-        is_within = is_within && offset > before;
+    const struct subject_query query = {ctx->api, ctx->step->region, ctx->step->stream, ">"};
+    AUTO(subject_list_end) struct subject_list list = {0};
+    bool is_within = subject_list_read(&query, &list, &(struct err){0}) == ST_OK && list.count > 0;
+    for (size_t i = 0; is_within && i < list.count; i++) {
+        is_within = list.rows[i].messages <= most;
     }
     return is_within;
 }

@@ -42,9 +42,12 @@ static enum tri is_refuted(const struct model *model, const struct stream_row *o
 {
     int64_t seen_ns = wide_minus(model->at_ns, model_age(model, origin->sample_mono_ns));
     int64_t gaps = wide_minus(wide_signed(origin->last_seq - origin->first_seq + 1), origin->msgs);
+    int64_t ever_removed = wide_minus(wide_signed(origin->last_seq), origin->msgs);
     bool has_more =
-        origin->msgs > 0 && (origin->first_seq < sample->first_seq ||
-                             gaps < wide_signed(holes_count(sample, origin->first_seq)));
+        origin->msgs > 0 &&
+        (origin->first_seq < sample->first_seq ||
+         (holes_are_partial(sample) && ever_removed < wide_signed(sample->ever_removed)) ||
+         gaps < wide_signed(holes_count(sample, origin->first_seq)));
     if (origin->created_ns > sample->at_ns) {
         return TRI_YES;
     }
@@ -274,12 +277,18 @@ static void put_unsampled(struct plan_ctx *ctx, const struct plan_stream *stream
     /* A busy queue's sample always lacks the last jobs, which count as its consumers' repeats. */
     if (ctx->request->keeps_removed || stream->is_promoted || origin->first_seq == 0 ||
         may_have_lost_messages(ctx->model, origin, mirror) ||
-        (sample != NULL && !text_equal(stream->retention, "limits"))) {
+        (sample != NULL && !holes_are_partial(sample) &&
+         !text_equal(stream->retention, "limits"))) {
         return;
     }
     uint64_t from = find_first_erased(ctx, stream, &none);
     int64_t count = count_surplus(ctx->model, stream, from) -
                     (sample != NULL ? wide_signed(holes_count(sample, from)) : 0);
+    if (sample != NULL && holes_are_partial(sample)) {
+        /* The subjects' messages may be among the holes, or precede the first one that is copied. */
+        count = wide_least(count, wide_minus(count_surplus(ctx->model, stream, 0),
+                                             wide_signed(holes_count_purged(sample))));
+    }
     if (ctx->plan->assumes_death && ctx->facts->holes == NULL && mirror->traits.is_auto) {
         /* The samples were not read. The check `observer` says whether any are taken. */
         JSON_ADD(out, JSON_IF(count > 0, JSON_INT(HOLES_ERASED, wide_least(count, JOBS_MOST))));
@@ -304,7 +313,8 @@ void plan_put_holes(struct plan_ctx *ctx, struct plan_stream *stream, struct jso
     if (usable == TRI_UNKNOWN) {
         int64_t before = wide_minus(wide_signed(sample.first_seq), wide_signed(origin->first_seq));
         json_int(out, HOLES_RETURNING,
-                 wide_add(before, wide_signed(holes_count(&sample, origin->first_seq))));
+                 wide_add(before, wide_later(wide_signed(holes_count(&sample, origin->first_seq)),
+                                             wide_signed(holes_count_purged(&sample)))));
     } else if (is_pruned(stream)) {
         JSON_ADD(out, JSON_IF(has_sample, JSON_BOOL(RECORDED_PRUNES, true)));
     } else if (origin != NULL && mirror != NULL &&
@@ -324,7 +334,7 @@ void plan_put_holes(struct plan_ctx *ctx, struct plan_stream *stream, struct jso
     JSON_ADD(out, JSON_IF(left > 0, JSON_UINT(HOLES_LEFT_UNTIL, left)));
 }
 
-/* STREAM.MSG.DELETE of each hole, or a purge of its subject where the origin denied deletes. */
+/* STREAM.MSG.DELETE of each hole, or a purge of its subject where the origin denied deletes or has purged it. */
 DEFINE_STEP_KIND(apply_holes, STEP_SENDS, STEP_KEEPS_META, STEP_IRREVERSIBLE,
                  .traits = STEP_KEEPS_NAMES);
 
@@ -349,7 +359,8 @@ void plan_add_holes(struct plan_ctx *ctx, const struct plan_stream *stream, enum
     }
     uint64_t from = plan_recorded(stream, RECORDED_FROM);
     uint64_t count = from > 0 ? holes_count(&sample, from) : 0;
-    if (count == 0 || phase != phase_of(ctx, stream)) {
+    uint64_t purged = from > 0 ? holes_count_purged(&sample) : 0;
+    if (count + purged == 0 || phase != phase_of(ctx, stream)) {
         return;
     }
     struct plan_step *step =
@@ -358,6 +369,9 @@ void plan_add_holes(struct plan_ctx *ctx, const struct plan_stream *stream, enum
     step->stream = stream->mirror;
     step_add_number(plan, step, HOLES_COUNT, count);
     step_add_number(plan, step, HOLES_FROM, from);
+    if (purged > 0) {
+        step_add_number(plan, step, HOLES_PURGED, purged);
+    }
     step_add_json(plan, step, HOLES_SAMPLE, plan_keep_json(plan, sample.raw));
     step_add_flag(plan, step, HOLES_BY_SUBJECT,
                   holes_go_by_subject(stream->origin, plan_recorded_origin(stream).raw));

@@ -3,3 +3,4 @@ fs_test(empty_snapshot WRAP api_change bulk_open_writer bulk_most bulk_send bulk
 fs_test(mirror_link WRAP api_read api_change nanosleep clock_mono_ns)
 fs_test(schedule_table WRAP stream_reader_open stream_reader_next stream_reader_close)
 fs_test(source_header)
+fs_test(subject_list WRAP api_read bulk_payload stream_reader_open stream_reader_next stream_reader_close)

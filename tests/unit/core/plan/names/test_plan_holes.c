@@ -480,6 +480,42 @@ static void an_object_stores_holes_go_to_its_prune(void **state)
     assert_null(plan_step_value(plan_world_step(plan, "prune.OBJ_X"), HOLES_SAMPLE));
 }
 
+#define PURGED(messages)                                                                           \
+    "\"ever_removed\":200000,\"subjects\":[{\"subject\":\"s.a\",\"last_seq\":200002,"              \
+    "\"messages\":" #messages "}]"
+
+static void a_partial_sample_purges_its_subjects_and_names_the_stream_if_more_is_left(void **)
+{
+    put_pair("X", CONFIG("X", LIMITS), (struct held){1, 200002, 2}, 200002);
+    save(SAMPLE(1, 200002, PURGED(200000)));
+    fail_over();
+    assert_int_equal(value_of("holes.X", HOLES_PURGED), 200000);
+    assert_int_equal(recorded(HOLES_RETURNING), 0);
+
+    facts.hole_count = 0;
+    save(SAMPLE(1, 200002, PURGED(150000)));
+    fail_over();
+    assert_int_equal(recorded(HOLES_RETURNING), 50000);
+}
+
+static void a_queue_with_too_many_gaps_is_named(void **)
+{
+    put_pair("X", CONFIG("X", QUEUE), (struct held){1, 200002, 2}, 200002);
+    put_busy_worker(0, 0, 200002, 2);
+    save(SAMPLE(1, 200002, "\"subjects\":[]"));
+    fail_over();
+    assert_false(has_steps("holes"));
+    assert_int_equal(recorded(HOLES_RETURNING), 200000);
+}
+
+static void an_origin_that_has_a_subject_again_refutes_a_partial_sample(void **)
+{
+    put_pair("X", CONFIG("X", LIMITS), (struct held){1, 200003, 200003}, 200002);
+    save(SAMPLE(1, 200002, PURGED(200000)));
+    fail_over();
+    assert_false(has_steps("holes"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -503,6 +539,9 @@ int main(void)
         TEST(an_expired_message_takes_no_older_one_of_its_subject_along),
         TEST(a_plain_stream_is_not_erased_by_subject),
         TEST(a_bucket_is_erased_by_subject),
+        TEST(a_partial_sample_purges_its_subjects_and_names_the_stream_if_more_is_left),
+        TEST(a_queue_with_too_many_gaps_is_named),
+        TEST(an_origin_that_has_a_subject_again_refutes_a_partial_sample),
         TEST(an_object_stores_holes_go_to_its_prune),
         TEST(removed_messages_that_no_sample_lists_are_recorded),
         TEST(a_lost_write_hides_no_removal_from_a_mirror_that_gets_no_samples),
