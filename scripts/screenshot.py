@@ -145,7 +145,7 @@ def capture_incident(farshore: str, server: str | None, folder: str) -> tuple[di
     terminals, lab = Terminals(folder), ["--dir", f"{folder}/lab"]
     fault = [farshore, "lab", "fault", *lab]
     try:
-        up = terminals.run(farshore, "lab", "up", *lab, "--keep-names", "--topology", "3+3",
+        up = terminals.run(farshore, "lab", "up", *lab, "--topology", "3+3",
                            *(["--nats-server", server] if server else []))
         console = [farshore, "--config", up.splitlines()[-1]]
         terminals.open("wallboard", TALL_ROWS, [*console, "wall"])

@@ -29,7 +29,8 @@ struct drill_args {
 #define OWN(member) OPTION_IN(struct drill_args, member)
 
 static const struct option_spec own_table[] = {
-    {"--topology", "T", "the lab's topology: 3+3+1 (default), domains or domains-reversed",
+    {"--topology", "T",
+     "the lab's topology: 3+3 (default where it can), 3+3+1, domains or domains-reversed",
      OWN(lab.topology)},
     {"--auth", "MODE", "the lab's authentication: password (default) or operator", OWN(lab.auth)},
     {"--tls", NULL, "the lab's clients connect over TLS", OWN(lab.has_tls)},

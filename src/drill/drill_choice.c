@@ -31,12 +31,18 @@ enum fs_status drill_choose_topology(struct drill_session *session, const char *
                                      struct err *err)
 {
     size_t count = 0;
-    if (topology == NULL || strcmp(topology, "3+3+1") == 0) {
-        return ST_OK;
+    if (topology == NULL || strcmp(topology, "3+3+1") == 0 || strcmp(topology, "3+3") == 0) {
+        session->settings.sites = topology;
+        return text_equal(topology, "3+3") && !session->suite.is_all &&
+                       session->kinds[0]->lab.needs_arbiter
+                   ? err_set(err, ST_INVALID,
+                             "the drill %s needs an arbiter: leave out --topology 3+3",
+                             session->kinds[0]->name)
+                   : ST_OK;
     }
     if (strcmp(topology, "domains") != 0 && strcmp(topology, "domains-reversed") != 0) {
         return err_set(err, ST_INVALID,
-                       "--topology: a drill runs on 3+3+1, domains or domains-reversed");
+                       "--topology: a drill runs on 3+3, 3+3+1, domains or domains-reversed");
     }
     for (size_t i = 0; i < session->suite.count; i++) {
         if (session->kinds[i]->across_domains != NULL) {

@@ -45,7 +45,8 @@ class Reconnect(unittest.TestCase):
 
     def up(self):
         self.addCleanup(self.lab, "down")
-        self.lab("up", "--no-dns", "--nats-server", SERVER, "--base-port", str(self.base))
+        self.lab("up", "--no-dns", "--topology", "3+3+1", "--no-keep-names",
+                 "--nats-server", SERVER, "--base-port", str(self.base))
 
     def status(self):
         """One look's exit code."""

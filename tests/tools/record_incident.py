@@ -73,7 +73,7 @@ def main():
     options = ["--base-port", words.base_port] if words.base_port else []
     options += ["--nats-server", words.nats_server] if words.nats_server else []
     try:
-        config = lab(folder, "up", "--no-dns", "--rate", "40", *options)[0]
+        config = lab(folder, "up", "--no-dns", "--rate", "40", "--topology", "3+3+1", "--no-keep-names", *options)[0]
         record(config, os.path.abspath(words.file))
     finally:
         subprocess.run([PROGRAM, "lab", "down", "--dir", folder], check=False, stdout=subprocess.DEVNULL)

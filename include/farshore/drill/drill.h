@@ -49,6 +49,7 @@ struct drill_objective_spec {
 struct drill_lab_needs {
     int rate_per_s;          /* 0: 100, as for `lab up` */
     bool keeps_names;        /* where the server can, and unless --no-keep-names is given */
+    bool needs_arbiter;      /* else it has one only where its lab does by default */
     bool has_single_replica; /* if names are kept: `lab up --single-replica` */
     const char *options[DRILL_LAB_OPTIONS]; /* further arguments of `lab up`: "--no-dns" */
 };
@@ -87,6 +88,7 @@ struct drill_settings {
     bool has_tls;
     struct option_number accounts;
     const char *domains; /* --topology domains or domains-reversed; NULL: a super-cluster */
+    const char *sites;   /* --topology 3+3 or 3+3+1; NULL: neither */
     bool has_no_names, has_no_gate, has_kubernetes, has_no_kubernetes;
     const char *account; /* of a live drill; NULL: that of the first operator.app login */
     bool is_confirmed, only_cleans; /* --yes, --clean */
@@ -108,6 +110,7 @@ struct drill {
     char lab[DRILL_PATH_BYTES], config[DRILL_PATH_BYTES], state[DRILL_PATH_BYTES];
     const char *lab_options[2 * DRILL_LAB_OPTIONS];
     size_t lab_option_count;
+    bool has_arbiter;              /* its lab has */
     int64_t began_mono_ns;         /* the start of the first phase */
     bool is_unmeasured;            /* see drill_cannot_measure() */
     int64_t watchdogs[DRILL_RUNS]; /* pids of fence watchdogs; they exit with the lab */

@@ -20,7 +20,8 @@ struct lab_options {
     const char *dir;                /* default: lab_default_dir() */
     struct option_number base_port; /* of a block of 64; default: the first free block from 14200 */
     const char *nats_server; /* default: $FARSHORE_NATS_SERVER, the cache's newest, then the path */
-    const char *topology;    /* "3+3+1" (default), "3+3", "domains" or "domains-reversed" */
+    const char
+        *topology; /* "3+3" (default; before 2.15 "3+3+1"), "domains" or "domains-reversed" */
     struct option_number rate_per_s;    /* default 100 messages a second; 0: no workload */
     struct option_number extra_streams; /* more origins with mirrors beside AGENTESE and EVENTS */
     bool has_no_observer;               /* else `farshore observe` runs as one of its processes */
@@ -28,10 +29,11 @@ struct lab_options {
     const char *auth;                   /* "password" (default) or "operator" */
     bool has_tls;                       /* client connections use TLS, with a CA of the lab's own */
     struct option_number accounts;      /* application accounts, 1 (default) to 8 */
-    bool keeps_names;        /* applications that bind by name; ignored before nats-server 2.10 */
-    bool has_single_replica; /* with keeps_names: also a stream and a KV bucket with one replica */
+    bool keeps_names; /* applications bind by name, which is the default from nats-server 2.10 on */
+    bool has_no_names;       /* the opposite */
+    bool has_single_replica; /* with names kept: also a stream and a KV bucket with one replica */
     bool has_no_gate;        /* else the servers of rg1 and rg2 have gates and watchers */
-    bool has_no_tails;       /* else, with keeps_names, each origin has a tail mirror */
+    bool has_no_tails;       /* else, with names kept, each origin has a tail mirror */
     bool has_kubernetes;     /* a cluster in rg1 and in rg2; the lab then takes 128 ports */
     bool has_velero, has_secrets, has_argocd; /* each implies has_kubernetes */
 };

@@ -111,6 +111,16 @@ static void add_setup(struct drill *drill, struct arguments *line, char accounts
     }
 }
 
+/* NULL: the lab's default. Without names or gates it is not the main deployment anyway. */
+static const char *choose_sites(const struct drill *drill)
+{
+    const struct drill_settings *settings = drill->settings;
+    bool is_variant = settings->has_no_names || settings->has_no_gate;
+    return drill->kind->lab.needs_arbiter || (is_variant && settings->sites == NULL)
+               ? "3+3+1"
+               : settings->sites;
+}
+
 static enum fs_status run_lab_up(struct drill *drill, struct err *err)
 {
     const struct drill_lab_needs *needs = &drill->kind->lab;
@@ -123,8 +133,12 @@ static enum fs_status run_lab_up(struct drill *drill, struct err *err)
     (void)number_print_i64(rate, report->rate_per_s);
     add_option(&line, "--rate", rate);
     add_option(&line, "--nats-server", drill->settings->nats_server);
-    if (needs->keeps_names && !drill->settings->has_no_names) {
-        add(&line, needs->has_single_replica ? "--single-replica" : "--keep-names");
+    bool keeps_names = needs->keeps_names && !drill->settings->has_no_names;
+    if (drill->settings->domains == NULL) {
+        add_option(&line, "--topology", choose_sites(drill));
+        if (!keeps_names || needs->has_single_replica) {
+            add(&line, keeps_names ? "--single-replica" : "--no-keep-names");
+        }
     }
     if (drill->kind->choose_lab != NULL) {
         drill->kind->choose_lab(drill);
@@ -134,11 +148,21 @@ static enum fs_status run_lab_up(struct drill *drill, struct err *err)
     return drill_succeed(drill, line.rows, UP_NS, err);
 }
 
-/* The lab ignores --keep-names with a server that is too old, so its status has the answer. */
-static enum fs_status read_names(struct drill *drill, struct err *err)
+/* The lab's defaults depend on its server, so its status has the answers. */
+static enum fs_status read_layout(struct drill *drill, struct err *err)
 {
     struct json_span lab;
+    char *setup = drill->report->setup;
     TRY(drill_lab(drill, "status", &lab, err));
+    drill->has_arbiter = json_is_text(lab, "topology", "3+3+1");
+    if (json_is_text(lab, "topology", "3+3")) { /* a report that names no topology had an arbiter */
+        size_t length = strlen(setup);
+        (void)snprintf(setup + length, sizeof(drill->report->setup) - length, "%s--topology 3+3",
+                       length > 0 ? " " : "");
+    }
+    if (!drill->kind->lab.keeps_names) {
+        return ST_OK;
+    }
     drill->report->names = json_is_true(lab, "keep_names") ? DRILL_NAMES_KEPT
                            : drill->settings->has_no_names ? DRILL_NAMES_NOT_WANTED
                                                            : DRILL_NAMES_OLD_SERVER;
@@ -150,9 +174,7 @@ enum fs_status drill_start_lab(struct drill *drill, struct err *err)
 {
     struct json_span audit;
     TRY(run_lab_up(drill, err));
-    if (drill->kind->lab.keeps_names) {
-        TRY(read_names(drill, err));
-    }
+    TRY(read_layout(drill, err));
     TRY(drill_watch(&drill->runner, drill->config, err));
     TRY(drill_await_healthy(drill, HEALTHY_NS, err));
     if (drill->report->names == DRILL_NAMES_KEPT) {

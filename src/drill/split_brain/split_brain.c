@@ -53,8 +53,7 @@ static void watch_primary(void *context, struct json_span status)
 static enum fs_status fault_links(struct drill *drill, const char *fault, struct err *err)
 {
     TRY(drill_fault(drill, err, fault, "rg1-rg2", NULL));
-    bool has_arbiter = drill->settings->domains == NULL;
-    return has_arbiter ? drill_fault(drill, err, fault, "rg1-rg3", NULL) : ST_OK;
+    return drill->has_arbiter ? drill_fault(drill, err, fault, "rg1-rg3", NULL) : ST_OK;
 }
 
 static enum fs_status count_acks(struct drill *drill, int64_t *out, struct err *err)
@@ -433,7 +432,9 @@ const struct drill_kind drill_split_brain = {
     .name = "split-brain",
     .title = "split brain",
     .summary = "cut off a primary that keeps writing, fail over, and recover its writes",
-    .lab = {.keeps_names = true, .options = {"--no-dns", "--no-tail-mirrors"}},
+    .lab = {.keeps_names = true,
+            .needs_arbiter = true,
+            .options = {"--no-dns", "--no-tail-mirrors"}},
     .across_domains = &across_domains,
     .objectives = objectives,
     .phases = phases,

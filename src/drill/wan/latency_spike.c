@@ -18,7 +18,7 @@ static enum fs_status set_latency(struct drill *drill, int64_t latency_ms, struc
     static const char *const links[] = {"rg1-rg2", "rg1-rg3", "rg2-rg3"};
     char value[NUMBER_TEXT_BYTES];
     (void)number_print_i64(value, latency_ms);
-    for (size_t i = 0; i < ARRAY_COUNT(links); i++) {
+    for (size_t i = 0; i < (drill->has_arbiter ? ARRAY_COUNT(links) : 1); i++) {
         TRY(drill_fault(drill, err, "delay", links[i], value, NULL));
     }
     return ST_OK;

@@ -110,7 +110,8 @@ static const struct option_spec up_options[] = {
      "in $PATH and ~/.cache/farshore/servers)",
      ARG(lab.nats_server)},
     {"--topology", "T",
-     "3+3+1 (default): regions rg1, rg2 and the arbiter rg3; 3+3: no arbiter;\n"
+     "3+3 (default): the regions rg1 and rg2; 3+3+1 (default before\n"
+     "nats-server 2.15): also the arbiter rg3;\n"
      "domains: two JetStream domains, with rg2 as a leaf of rg1;\n"
      "domains-reversed: the same with rg1 as a leaf of rg2",
      ARG(lab.topology)},
@@ -127,14 +128,18 @@ static const struct option_spec up_options[] = {
      ARG(lab.accounts), .range = &count_range},
     {"--keep-names", NULL,
      "applications bind by name and use a work queue, a KV bucket and an\n"
-     "object store; failovers keep stream names (nats-server 2.10 or later)",
+     "object store; failovers keep stream names (default from\nnats-server 2.10 on)",
      ARG(lab.keeps_names)},
-    {"--single-replica", NULL,
-     "--keep-names, and also a stream and a KV bucket with one replica\nand no tail mirror",
+    {"--no-keep-names", NULL,
+     "applications find their streams by subject, and failovers promote\nthe mirrors under their "
+     "own names",
+     ARG(lab.has_no_names)},
+    {"--single-replica", NULL, "also a stream and a KV bucket with one replica and no tail mirror",
      ARG(lab.has_single_replica)},
     {"--no-gate", NULL, "start the servers of rg1 and rg2 without gates and watchers",
      ARG(lab.has_no_gate)},
-    {"--no-tail-mirrors", NULL, "with --keep-names, create no tail mirrors", ARG(lab.has_no_tails)},
+    {"--no-tail-mirrors", NULL, "create no tail mirrors, although names are kept",
+     ARG(lab.has_no_tails)},
     {"--kubernetes", NULL,
      "run a Kubernetes control plane with simulated nodes in rg1 and rg2\n"
      "(programs: $FARSHORE_KUBERNETES, else those of scripts/kubernetes)",

@@ -71,7 +71,7 @@ struct up {
 enum fs_status up_take_options(const struct lab_options *options, struct lab_layout *layout,
                                struct err *err)
 {
-    enum lab_topology topology = LAB_TOPOLOGY_3_3_1;
+    enum lab_topology topology = LAB_TOPOLOGY_3_3;
     int rate = options->rate_per_s.is_given ? options->rate_per_s.value : DEFAULT_RATE;
     int accounts = options->accounts.is_given ? options->accounts.value : 1;
     const char *auth = options->auth != NULL ? options->auth : "password";
@@ -94,7 +94,13 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
         return err_set(err, ST_INVALID, "--accounts: expected 1 to %d", LAB_ACCOUNTS_MAX);
     }
     layout_build(layout, topology);
-    layout->keeps_names = options->keeps_names || options->has_single_replica;
+    if (options->has_no_names &&
+        (options->keeps_names || options->has_single_replica || layout_has_domains(layout))) {
+        return err_set(
+            err, ST_INVALID,
+            "--no-keep-names excludes --keep-names, --single-replica and JetStream domains");
+    }
+    layout->keeps_names = !options->has_no_names;
     layout->has_gate = layout->has_watchers = !options->has_no_gate;
     layout->has_no_tails = options->has_no_tails;
     if (layout_has_domains(layout)) {
@@ -103,7 +109,6 @@ enum fs_status up_take_options(const struct lab_options *options, struct lab_lay
                            "--single-replica needs a super-cluster, not --topology %s",
                            options->topology);
         }
-        layout->keeps_names = true;
         layout->has_gate = false;
     }
     layout->rate_per_s = rate;
@@ -164,18 +169,26 @@ static void log_progress(const struct up *up, const char *text)
     (void)fprintf(stderr, "lab: %2lld.%llds %s\n", ms / 1000, ms % 1000 / 100, text);
 }
 
-static enum fs_status choose_programs(const struct lab_options *options, struct up *up,
-                                      struct err *err)
+/* An older server cannot fail over between two regions of three. */
+#define TWO_REGIONS_VERSION "2.15.0"
+
+/* The server comes first, because the layout's defaults depend on its version. */
+static enum fs_status choose_layout(const struct lab_options *options, struct up *up,
+                                    struct err *err)
 {
     char text[ERR_TEXT_BYTES];
-    enum fs_status status =
-        server_find(options->nats_server, up->layout.nats_server, sizeof(up->layout.nats_server),
-                    up->version, sizeof(up->version), err);
+    struct lab_options chosen = *options;
 
-    up->layout.is_before_2_10 =
-        status == ST_OK && server_compare_versions(up->version, "2.10.0") < 0;
+    TRY(lab_check_options(options, err));
+    TRY(server_find(options->nats_server, up->layout.nats_server, sizeof(up->layout.nats_server),
+                    up->version, sizeof(up->version), err));
+    if (chosen.topology == NULL && server_compare_versions(up->version, TWO_REGIONS_VERSION) < 0) {
+        chosen.topology = layout_topology_text(LAB_TOPOLOGY_3_3_1);
+    }
+    TRY(up_take_options(&chosen, &up->layout, err));
+    up->layout.is_before_2_10 = server_compare_versions(up->version, "2.10.0") < 0;
     up->layout.has_quiet_mirrors =
-        status == ST_OK && !layout_has_domains(&up->layout) &&
+        !layout_has_domains(&up->layout) &&
         server_compare_versions(up->version, SHARE_MIRROR_VERSION ".0") >= 0;
     if (up->layout.is_before_2_10 && up->layout.keeps_names) {
         if (layout_has_domains(&up->layout)) {
@@ -187,11 +200,10 @@ static enum fs_status choose_programs(const struct lab_options *options, struct 
         up->layout.keeps_names = up->layout.has_single_replica = false;
         (void)snprintf(text, sizeof(text),
                        "nats-server %s cannot keep stream names (2.10 or later can): starting "
-                       "without --keep-names. " LAB_SERVER_ADVICE,
+                       "with --no-keep-names. " LAB_SERVER_ADVICE,
                        up->version);
         log_progress(up, text);
     }
-    TRY(status);
     return up->layout.has_kubernetes ? lab_kube_find(&up->layout, err) : ST_OK;
 }
 
@@ -664,10 +676,7 @@ enum fs_status lab_up(const struct lab_options *options, char *config_path_out,
     enum fs_status status =
         up_resolve_dir(options->dir, up->layout.dir, sizeof(up->layout.dir) - 128, &own);
     if (status == ST_OK) {
-        status = up_take_options(options, &up->layout, &own);
-    }
-    if (status == ST_OK) {
-        status = choose_programs(options, up, &own);
+        status = choose_layout(options, up, &own);
     }
     if (status == ST_OK) {
         status = claim_dir(up, &own);

@@ -22,7 +22,7 @@ import urllib.request
 
 import evidence
 import parts
-from labs import PRODUCTION, patience
+from labs import PRODUCTION, layout_options, patience
 from servers import Client, server_path
 
 PROGRAM = [sys.argv[1], "lab"]
@@ -127,7 +127,7 @@ class Nats:
 class Lab:
     def __init__(self, *options, rate=RATE, directory=None, has_observer=False, has_dns=False):
         self.dir = directory or evidence.make_folder("farshore-lab-test-")
-        words = ["up", "--dir", self.dir, "--rate", str(rate), "--nats-server", server_path(), *options]
+        words = ["up", "--dir", self.dir, "--rate", str(rate), "--nats-server", server_path(), *layout_options(options)]
         words += [] if has_observer else ["--no-observer"]
         words += [] if has_dns else ["--no-dns"]
         done = run(*words)

@@ -92,6 +92,13 @@ def login_at(port, user):
     return labs_by_port[port].login(user) if port in labs_by_port else {"user": user}
 
 
+def layout_options(options):
+    """The options, and the layout that a test has unless it asks for another: an arbiter, which spares it the wait for a removed
+    server, and applications that need no names, which run on every server."""
+    has_names = {"--keep-names", "--no-keep-names", "--single-replica", "domains", "domains-reversed"} & set(options)
+    return [*options, *([] if "--topology" in options else ["--topology", "3+3+1"]), *([] if has_names else ["--no-keep-names"])]
+
+
 class Lab(Testbed):
     """A Testbed whose servers `farshore lab up` starts, and fault() stops. Leaving `with` checks that no process survives.
 
@@ -105,7 +112,7 @@ class Lab(Testbed):
         os.mkdir(self.dir, 0o700)
         self.config = os.path.join(self.dir, "farshore.yaml")
         self.base_port = base_port or free_blocks(2 if KUBERNETES_OPTIONS & set(options) else 1)
-        words = ["up", "--nats-server", server, "--base-port", str(self.base_port), *options]
+        words = ["up", "--nats-server", server, "--base-port", str(self.base_port), *layout_options(options)]
         words += [] if has_observer else ["--no-observer"]
         words += [] if has_dns else ["--no-dns"]
         start = time.monotonic()

@@ -144,7 +144,9 @@ static void two_drills_run_across_domains(void **state)
     assert_string_equal(session.kinds[1]->name, "split-brain");
     assert_string_equal(session.settings.domains, "domains-reversed");
     assert_int_equal(choose(&session, "mirror-lag", "domains"), ST_INVALID);
-    assert_int_equal(choose(&session, "region-loss", "3+3"), ST_INVALID);
+    assert_int_equal(choose(&session, "region-loss", "3+3"), ST_OK);
+    assert_int_equal(choose(&session, "split-brain", "3+3"), ST_INVALID);
+    assert_int_equal(choose(&session, "region-loss", "2+2"), ST_INVALID);
     assert_int_equal(choose(&session, "mirror-lag", "3+3+1"), ST_OK);
     assert_null(session.settings.domains);
 }

@@ -41,8 +41,11 @@ static int drop_dir(void **state)
 
 static void prepare(const char *auth, bool has_tls, int accounts)
 {
-    const struct lab_options options = {
-        .auth = auth, .has_tls = has_tls, .accounts = {accounts, true}, .has_no_dns = true};
+    const struct lab_options options = {.topology = "3+3+1",
+                                        .auth = auth,
+                                        .has_tls = has_tls,
+                                        .accounts = {accounts, true},
+                                        .has_no_dns = true};
     assert_int_equal(up_take_options(&options, &layout, NULL), ST_OK);
     assert_int_equal(up_write_files(&layout, NULL), ST_OK);
 }
@@ -269,6 +272,8 @@ static void wrong_options_are_named(void **state)
         const char *text;
     } rows[] = {
         {{.auth = "jwt"}, "--auth: expected password or operator"},
+        {{.has_no_names = true, .has_single_replica = true},
+         "--no-keep-names excludes --keep-names, --single-replica and JetStream domains"},
         {{.accounts = {0, true}}, "--accounts: expected 1 to 8"},
         {{.accounts = {LAB_ACCOUNTS_MAX + 1, true}}, "--accounts: expected 1 to 8"},
     };
