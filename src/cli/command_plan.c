@@ -72,7 +72,7 @@ static void *open_entry(void *context)
         .name = "-",
         .run = "plan",
         /* for G34, G38 and G51 */
-        .has_system = request->keeps_names ||
+        .has_system = request->keeps_names || request->leaves_names_open ||
                       verb_has(request->verb, VERB_ONLY_FLAGS | VERB_ONLY_CLEARS | VERB_RECLAIMS |
                                                   VERB_RETIRES | VERB_REPAIRS),
         .cancel_fd = cmd->cancel_fd};
@@ -376,7 +376,7 @@ static const struct option_spec plan_table[] = {
      "as differ now)",
      SHARED(max_erase), .range = &max_erase_range},
     {"--keep-names", NULL,
-     "streams keep their names (the default with failover.keep_names, which `config init` sets)",
+     "streams keep their names (the default with failover.keep_names, or with gates)",
      SHARED(keep_names)},
     {"--no-keep-names", NULL, "the other mode: mirrors are promoted under their own names",
      SHARED(no_keep_names)},

@@ -767,12 +767,10 @@ static int take_config(struct setup_ctx *ctx, struct config *config)
     }
     facts->has_no_system_account = config->has_no_system_account;
     facts->read_from_mirrors = config->copies.read_from_mirrors;
-    ctx->state.erases_origins = strategy_erases_origins(config_strategy(config));
     if (ctx->state.is_unattended) {
         ctx->state.patterns = config->copies.auto_mirror;
         ctx->state.share = config->copies.auto_mirror_share;
         ctx->state.may_take_jobs = config->copies.auto_mirror_may_take_jobs;
-        ctx->state.wants_tails = ctx->state.erases_origins;
     }
     ctx->state.accept = config_accept_list(config);
     ctx->state.lacks_catchup_limit = config->link.catchup_bytes == 0;
@@ -868,6 +866,15 @@ static int print_extra_server(struct setup_ctx *ctx)
                                    : SETUP_EXIT_UNKNOWN;
 }
 
+/* Without failover.keep_names, the mode depends on the servers. */
+static void choose_mode(struct setup_state *state, const struct config *config)
+{
+    state->erases_origins = strategy_erases_origins(
+        strategy_choose(config_is_across_domains(config),
+                        setup_keeps_names(&state->facts, config_keep_names(config))));
+    state->wants_tails = state->is_unattended ? state->erases_origins : state->wants_tails;
+}
+
 static int connect_and_run(struct setup_ctx *ctx, int (*work)(struct setup_ctx *ctx))
 {
     AUTO(operator_close_at) struct operator_link *link = NULL;
@@ -879,6 +886,7 @@ static int connect_and_run(struct setup_ctx *ctx, int (*work)(struct setup_ctx *
     if (status == ST_OK) {
         status = ctx->state.far != NULL ? query_domains(ctx)
                                         : setup_query(ctx->api, &ctx->state.facts, &ctx->err);
+        choose_mode(&ctx->state, ctx->config);
     }
     return status != ST_OK ? fail(ctx, link != NULL && status == ST_REFUSED ? status : ST_TIMEOUT)
                            : work(ctx);

@@ -90,7 +90,8 @@ static int use_discovered(const struct discovery *found, enum config_source sour
         strbuf_printf(&text, "name: \"%s\"\n", context);
     }
     enum fs_status status = discovery_parse(&text, config);
-    config->failover.keeps_names = false; /* only a file can choose it */
+    config->failover.keeps_names = false; /* only a file can set the key */
+    config->failover.keep_names_place = (struct config_place){0};
     if (status == ST_OK && source == CONFIG_OR_DISCOVERED_VIEW) {
         struct config_region *regions = config->regions.rows;
         keep_view_only(&config->nats);

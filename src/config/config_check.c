@@ -189,9 +189,16 @@ struct accept_list config_accept_list(const struct config *config)
     return (struct accept_list){count > 0 ? &rows->entry : NULL, count, sizeof(*rows)};
 }
 
+enum tri config_keep_names(const struct config *config)
+{
+    return config->failover.keeps_names                  ? TRI_YES
+           : config->failover.keep_names_place.line != 0 ? TRI_NO
+                                                         : TRI_UNKNOWN;
+}
+
 const struct strategy *config_strategy(const struct config *config)
 {
-    return strategy_choose(config_is_across_domains(config), config->failover.keeps_names);
+    return strategy_choose(config_is_across_domains(config), config_keep_names(config) != TRI_NO);
 }
 
 /* The name becomes one token of $JS.DOMAIN.API. */

@@ -372,10 +372,10 @@ static const struct config_map accept_map = {
 static const struct config_key failover_keys[] = {
     {.name = "keep_names",
      .kind = KIND_BOOL,
-     .is_always_shown = true,
      .offset = AT(config_failover, keeps_names),
      .place_offset = AT(config_failover, keep_names_place),
-     .help = "true: streams keep their names in the other region (false)"},
+     .help = "whether streams keep their names in the other region; without it, they do if every "
+             "server of the primary has a gate"},
     {.name = "max_sequence_gap",
      .kind = KIND_INT,
      .is_always_shown = true,

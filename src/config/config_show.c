@@ -170,7 +170,10 @@ static bool is_set(const struct config_key *key, const char *base)
     case KIND_WORD:
         return true;
     case KIND_BOOL:
-        return *(const bool *)at || key->is_always_shown;
+        /* Where the place is kept, false differs from an absent key. */
+        return *(const bool *)at || key->is_always_shown ||
+               (key->place_offset != 0 &&
+                ((const struct config_place *)(const void *)(base + key->place_offset))->line != 0);
     case KIND_SECRET:
         return ((const struct config_secret *)at)->source == key->source;
     case KIND_LIST:

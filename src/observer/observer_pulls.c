@@ -25,6 +25,7 @@
 #include "farshore/core/formats/account.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/health/view_moved.h"
+#include "farshore/core/model/names_mode.h"
 #include "farshore/core/plan/pull_log.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/views/view.h"
@@ -233,6 +234,9 @@ static bool has_consumers(const struct model *model, const char *region)
 static bool is_needed(const struct model *model)
 {
     struct run_view run;
+    if (!view_keeps_names(model)) {
+        return false;
+    }
     bool is_unfinished = view_run(model, RUN_ELSEWHERE, &run) &&
                          (run.state == ACT_RUNNING || run.state == ACT_STOPPED) &&
                          (run.traits & (RUN_RELOCATES_STREAMS | RUN_RECLAIMS_NAMES)) != 0;

@@ -238,7 +238,8 @@ static void put_first_events(struct session *session)
                        .accept_empty = accept_empty,
                        .accept_two_regions = config->failover.accept_two_regions,
                        .accept_problems = problems.length > 0 ? problems.text : NULL,
-                       .keeps_names = config->failover.keeps_names}};
+                       .keeps_names = config_keep_names(config) == TRI_YES,
+                       .lacks_keep_names = config_keep_names(config) == TRI_UNKNOWN}};
     bus_put(&session->bus, &settings);
     bus_put(&session->bus, &(struct event){.type = EVT_COST,
                                            .u.cost = {config_price_micros(config->cost.per_gb),

@@ -20,6 +20,7 @@
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/watcher_report.h"
 #include "farshore/core/health/view_coverage.h"
+#include "farshore/core/model/names_mode.h"
 #include "farshore/feeds/survey.h"
 
 #define NKEY_LENGTH 56
@@ -247,6 +248,28 @@ void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length)
     summarise(facts, &found);
     facts->primary_has_gates = ready_all_have_gates(&found, facts->primary);
     facts->standby_has_gates = ready_all_have_gates(&found, facts->standby);
+    facts->primary_is_tagged = facts->primary_has_gates;
+}
+
+bool setup_keeps_names(const struct setup_facts *facts, enum tri wanted)
+{
+    struct names_evidence evidence = {
+        .wanted = wanted, .version = facts->lowest_version, .has_gates = facts->primary_is_tagged};
+    bool is_home = false;
+    for (uint32_t i = 0; i < facts->inventory.stream_count; i++) {
+        const struct ready_stream *row = &facts->inventory.streams[i];
+        if (row->origin == NULL || coverage_is_own(row->name)) {
+            continue;
+        }
+        enum tri own = text_equal(row->region, facts->primary)
+                           ? names_left_with(row->origin, row->name)
+                           : TRI_UNKNOWN;
+        is_home = is_home || text_equal(row->region, facts->standby);
+        evidence.left_with =
+            own == TRI_UNKNOWN || evidence.left_with == TRI_NO ? evidence.left_with : own;
+    }
+    evidence.left_with = is_home ? TRI_UNKNOWN : evidence.left_with;
+    return names_decide(&evidence).are_kept;
 }
 
 static bool has_working_watcher(const struct setup_store *store, const char *replies)

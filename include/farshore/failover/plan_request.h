@@ -60,8 +60,8 @@ void plan_here_end(struct plan_here *here);
 void plan_take_facts(const struct options *options, const struct plan_asked *asked, int64_t at_ns,
                      struct plan_here *here, struct plan_facts *out);
 
-/* The value of plan_request.keeps_names. */
-bool plan_wants_names(enum plan_verb verb, const struct config *config,
-                      const struct options *options);
+/* What the options and the configuration say of keeping names; TRI_UNKNOWN if they leave it open. */
+enum tri plan_wants_names(enum plan_verb verb, const struct config *config,
+                          const struct options *options);
 
 #endif

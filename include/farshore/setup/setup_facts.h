@@ -67,6 +67,7 @@ struct setup_facts {
     char login_error[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" all are known */
     bool is_out_of_memory;
     bool primary_has_gates, standby_has_gates; /* and, once they were asked, working watchers */
+    bool primary_is_tagged; /* each of its servers declares a gate, whatever the watchers report */
 };
 
 /* Find or add an account; its name is its key until JSZ reports one. NULL without memory. */
@@ -74,6 +75,9 @@ struct setup_account *setup_account_of(struct setup_facts *facts, const char *ke
 
 /* Take the replies to $SYS.REQ.SERVER.PING.JSZ with accounts and streams, one in each line. */
 void setup_take_jsz(struct setup_facts *facts, const char *text, size_t length);
+
+/* The decision of core/model/names_mode.h, for a command that has no model. */
+bool setup_keeps_names(const struct setup_facts *facts, enum tri wanted);
 
 /* Take a reply to $SYS.REQ.SERVER.PING.ACCOUNTZ: the system account's key, or then its name. */
 void setup_take_accountz(struct setup_facts *facts, const char *reply, size_t length);

@@ -20,6 +20,7 @@
 #include "farshore/config/config.h"
 #include "farshore/core/events/model_copy.h"
 #include "farshore/core/formats/self_fence.h"
+#include "farshore/core/model/names_mode.h"
 #include "farshore/net/worker.h"
 #include "farshore/report/plan_summary.h"
 #include "forms_impl.h"
@@ -149,8 +150,9 @@ void forms_open_plan(struct forms *forms, enum action action, const char *words)
     planning->is_only_nats = action == ACTION_NATS_FAILOVER;
     if (planning->is_only_nats || name_value(&names_plan_verb, action_name(action), &verb)) {
         planning->verb = (enum plan_verb)verb;
-        planning->keeps_names =
+        enum tri wanted =
             plan_wants_names(planning->verb, forms->host.config, &(struct options){0});
+        planning->keeps_names = names_mode_of(session_model(forms->host.session), wanted).are_kept;
         text_copy(planning->words, sizeof(planning->words), words);
         begin_form(forms);
     }

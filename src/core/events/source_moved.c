@@ -5,6 +5,7 @@
  */
 #include "core/health/recovery/harm.h"
 #include "core/health/recovery/moved.h"
+#include "farshore/core/model/names_mode.h"
 #include "source.h"
 
 static void apply_stream_end(struct model *model, const struct event *any)
@@ -101,8 +102,16 @@ static void sweep(struct model *model)
     moved_count(model);
 }
 
+static void tick(struct model *model)
+{
+    moved_evaluate(model);
+    if (model->lacks_keep_names) {
+        model->keeps_names = names_mode_of(model, TRI_UNKNOWN).are_kept;
+    }
+}
+
 const struct source source_moved = {
     EVENTS(events),
-    .tick = moved_evaluate,
+    .tick = tick,
     .sweep = sweep,
 };

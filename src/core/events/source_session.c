@@ -40,6 +40,7 @@ static void apply_settings(struct model *model, const struct event *any)
     model_set_text(model, &model->accept_two_regions, event->accept_two_regions);
     model_set_raw(model, &model->accept_problems, event->accept_problems);
     model->keeps_names = event->keeps_names;
+    model->lacks_keep_names = event->lacks_keep_names;
 }
 
 /* This process was stopped or suspended: draw no conclusions from that time, or from before it. */
@@ -149,6 +150,7 @@ static const struct event_field settings_fields[] = {
     TEXT("accept_empty", settings.accept_empty),
     TEXT("accept_two_regions", settings.accept_two_regions),
     TEXT("accept_problems", settings.accept_problems),
+    BOOL("lacks_keep_names", settings.lacks_keep_names),
 };
 
 static const struct event_field tick_fields[] = {
@@ -320,6 +322,7 @@ static const struct state_field model_columns[] = {
     COLUMN_ADDED("accept_two_regions", accept_two_regions, STATE_TEXT),
     COLUMN_ADDED("observer_erased_early", observer.warnings[WARNING_ERASED_EARLY], STATE_TEXT),
     COLUMN_ADDED("accept_problems", accept_problems, STATE_RAW),
+    COLUMN_ADDED("lacks_keep_names", lacks_keep_names, STATE_BOOL),
 };
 #undef ROW
 

@@ -72,7 +72,8 @@ struct model {
     char *accept_empty;       /* as in evt_settings */
     char *accept_two_regions; /* as in evt_settings */
     char *accept_problems;    /* as in evt_settings */
-    bool keeps_names;         /* failover.keep_names */
+    bool keeps_names;         /* as names_mode.h decides, at each tick */
+    bool lacks_keep_names;    /* as in evt_settings */
     int64_t interval_ns, hold_ns, clear_ns, lag_warn_ns;
     int64_t rpo_ns, api_rto_ns, stream_rto_ns; /* objectives; 0 none known */
     int64_t late_ns, late_mono_ns;

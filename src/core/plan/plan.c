@@ -22,6 +22,7 @@
 #include "core/util/store.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/move_copy.h"
+#include "farshore/core/model/names_mode.h"
 #include "farshore/core/plan/plan_outcome.h"
 #include "farshore/core/views/view_return.h"
 #include "plan_deployment.h"
@@ -194,14 +195,29 @@ static void add_steps(struct plan_ctx *ctx)
     }
 }
 
+/* A plan has read the stored moves itself, so it knows of a stopped run before its model does. */
+static bool keeps_names_by_default(const struct model *model, const struct plan_moves *moves)
+{
+    bool has_begun = false;
+    for (size_t i = 0; i < moves->count; i++) {
+        enum move_kind kind = moves->rows[i].head.kind;
+        has_begun =
+            has_begun || kind == MOVE_RECLAIM || kind == MOVE_EMPTY || kind == MOVE_RELOCATE;
+    }
+    return names_mode_of(model, has_begun ? TRI_YES : TRI_UNKNOWN).are_kept;
+}
+
 static void take_request(struct plan *plan, const struct model *model,
-                         const struct plan_request *request)
+                         const struct plan_facts *facts, const struct plan_request *request)
 {
     plan->verb = request->verb;
     plan->is_without_dns = request->is_without_dns;
     plan->is_without_kubernetes = request->is_without_kubernetes;
     plan->is_without_workloads = request->is_without_workloads;
-    plan->keeps_names = request->keeps_names || verb_has(request->verb, VERB_RECLAIMS);
+    plan->keeps_names =
+        request->keeps_names || verb_has(request->verb, VERB_RECLAIMS) ||
+        (request->leaves_names_open && keeps_names_by_default(model, &facts->moves));
+    plan->were_names_open = request->leaves_names_open;
     plan->assumes_death = request->assumes_death;
     plan->omits_consumers = request->omits_consumers;
     plan->strategy = strategy_choose(model_is_across_domains(model), plan->keeps_names);
@@ -227,7 +243,7 @@ struct plan *plan_make(const struct model *model, const struct plan_facts *facts
     struct plan_ctx ctx = {.model = model, .facts = facts, .request = request, .plan = plan};
     const struct verb *verb = verb_of(request->verb);
     plan->alloc = alloc;
-    take_request(plan, model, request);
+    take_request(plan, model, facts, request);
     plan->made_mono_ns = model->mono_ns;
     plan->made_ns = model->at_ns;
     loss_begin(&plan->loss);

@@ -240,7 +240,6 @@ enum fs_status canary_preflight(struct canary *canary, const struct drill_settin
                                     promoted = {false, DRILL_NAMES_UNUSED,
                                                 "by promoting the mirror", "mirror promoted"};
     name_run(canary);
-    canary->mode = config->failover.keeps_names && !settings->has_no_names ? &moved : &promoted;
     const struct operator_options options = {.config = config,
                                              .name = canary->user,
                                              .run = canary->run,
@@ -251,6 +250,8 @@ enum fs_status canary_preflight(struct canary *canary, const struct drill_settin
     err_reset(err); /* a login that failed is reported with its account */
     canary->root = operator_api(canary->link);
     TRY(setup_query(canary->root, &canary->facts, err));
+    enum tri wanted = settings->has_no_names ? TRI_NO : config_keep_names(config);
+    canary->mode = setup_keeps_names(&canary->facts, wanted) ? &moved : &promoted;
     TRY(choose_account(canary, settings->account, err));
     TRY(check_deployment(canary, err));
     TRY(canary_scan(canary, err));

@@ -23,6 +23,7 @@
 #include "farshore/connect/custom_steps.h"
 #include "farshore/connect/login.h"
 #include "farshore/core/guards/forecast.h"
+#include "farshore/core/model/names_mode.h"
 #include "farshore/failover/plan_request.h"
 #include "farshore/feeds/survey.h"
 
@@ -197,8 +198,8 @@ static void excuse_absent_logins(struct fetch_ctx *fetch_ctx, bool is_scheduled)
 static void check_take_config(const struct config *config, struct ready_facts *facts)
 {
     facts->lock_region = config->lock.region;
-    facts->keeps_names = config->failover.keeps_names;
-    facts->lacks_keep_names = config->failover.keep_names_place.line == 0;
+    facts->keeps_names = config_keep_names(config) != TRI_NO;
+    facts->lacks_keep_names = config_keep_names(config) == TRI_UNKNOWN;
     facts->priority = plan_priority_of(config);
     facts->archives =
         (struct stream_priority){config->copies.archives.rows, config->copies.archives.count};
@@ -274,7 +275,7 @@ void check_open_logins(const struct config *config, const char *primary, int can
     const struct operator_options options = {.config = config,
                                              .name = "-",
                                              .run = "check",
-                                             .has_system = config->failover.keeps_names,
+                                             .has_system = config_keep_names(config) != TRI_NO,
                                              .without = primary,
                                              .cancel_fd = cancel_fd};
     struct err err = {0};
@@ -306,6 +307,7 @@ void check_evaluate(const struct config *config, const struct model *model,
                                    .is_unarmed =
                                        !inputs->may_use_logins || inputs->facts.is_scheduled,
                                    .reported = &no_readings};
+    inputs->facts.keeps_names = names_mode_of(model, config_keep_names(config)).are_kept;
     check_flip_lend(inputs->flip, &sources);
     (void)plan_query_config(&defaults, config, &asked, &err); /* only options can be wrong */
     if (forecast_primary(model) != NULL) {

@@ -124,11 +124,13 @@ struct plan_kube_settings plan_kube_settings_of(const struct config *config)
     return out;
 }
 
-bool plan_wants_names(enum plan_verb verb, const struct config *config,
-                      const struct options *options)
+enum tri plan_wants_names(enum plan_verb verb, const struct config *config,
+                          const struct options *options)
 {
-    return verb_has(verb, VERB_TAKES_KEEP_NAMES) &&
-           (options->keep_names || (config->failover.keeps_names && !options->no_keep_names));
+    if (!verb_has(verb, VERB_TAKES_KEEP_NAMES) || options->no_keep_names) {
+        return TRI_NO;
+    }
+    return options->keep_names ? TRI_YES : config_keep_names(config);
 }
 
 enum fs_status plan_query_config(const struct options *options, const struct config *config,
@@ -151,7 +153,9 @@ enum fs_status plan_query_config(const struct options *options, const struct con
         (asked->request.kube.steps & KUBE_DO_RESTORE) == 0) {
         return err_set(err, ST_INVALID, "--backup has no effect: kubernetes.steps has no restore");
     }
-    asked->request.keeps_names = plan_wants_names(asked->request.verb, config, options);
+    enum tri wants_names = plan_wants_names(asked->request.verb, config, options);
+    asked->request.keeps_names = wants_names == TRI_YES;
+    asked->request.leaves_names_open = wants_names == TRI_UNKNOWN;
     TRY(take_region(config, options->from, err));
     return take_region(config, options->to, err);
 }

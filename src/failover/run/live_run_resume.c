@@ -61,6 +61,7 @@ enum fs_status live_run_find(const char *run, struct plan_asked *asked, struct j
     }
     asked->request.verb = (enum plan_verb)verb;
     asked->request.keeps_names = is_keeping_names(*out);
+    asked->request.leaves_names_open = false;
     asked->request.from = head->from;
     asked->request.to = head->to;
     return ST_OK;

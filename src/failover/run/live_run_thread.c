@@ -35,7 +35,12 @@ static void find_actor(struct live_run *live)
     (void)text_clean(live->host, sizeof(live->host), host, strlen(host));
 }
 
-static void name_run(struct live_run *live)
+/*
+ * A fence watchdog must not fence a reclaimed stream, so the run's id gets a verb that
+ * leaves_fences() in lock.c does not list. A watchdog pauses while such a run holds the
+ * lock, and then forgets the fences that it removed (lock.h).
+ */
+static void name_run(struct live_run *live, bool keeps_names)
 {
     const struct journal_state *logged = live->order.logged;
     unsigned random = 0;
@@ -45,18 +50,12 @@ static void name_run(struct live_run *live)
     } else if (logged != NULL) {
         text_copy(live->run, sizeof(live->run), logged->head.run);
     } else {
-        /*
-         * A fence watchdog must not fence a reclaimed stream, so the run's id gets a verb that
-         * leaves_fences() in lock.c does not list. A watchdog pauses while such a run holds the
-         * lock, and then forgets the fences that it removed (lock.h).
-         */
-        const struct plan_request *request = &live->order.asked->request;
+        enum plan_verb verb = live->order.asked->request.verb;
         const struct strategy *strategy =
-            strategy_choose(config_is_across_domains(live->order.config), request->keeps_names);
-        bool is_reclaiming = request->verb == VERB_FAILOVER && strategy_erases_origins(strategy);
+            strategy_choose(config_is_across_domains(live->order.config), keeps_names);
+        bool is_reclaiming = verb == VERB_FAILOVER && strategy_erases_origins(strategy);
         journal_make_run(live->run, clock_wall_ns(),
-                         is_reclaiming ? "failover_reclaim" : names_plan_verb.words[request->verb],
-                         random);
+                         is_reclaiming ? "failover_reclaim" : names_plan_verb.words[verb], random);
     }
 }
 
@@ -524,6 +523,10 @@ static enum fs_status prepare_run(struct live_run *live, struct permit **permit,
     TRY(connect_operator(live, err));
     TRY(find_cluster(live, err));
     TRY(live_run_plan(live, err));
+    if (live->plan->verb == VERB_FAILOVER && live->plan->were_names_open &&
+        live->plan->keeps_names) {
+        name_run(live, true); /* nothing has stored the first id yet */
+    }
     if (live->here.cluster[0] == '\0' && live->received.lock.state == LOCK_FREE) {
         TRY(find_cluster(live, err)); /* another run created the bucket while this one waited */
     }
@@ -544,7 +547,7 @@ void live_run_work(struct live_run *live)
     struct plan_step *steps = NULL;
     TEXT_BUF(sentence);
     find_actor(live);
-    name_run(live);
+    name_run(live, live->order.asked->request.keeps_names);
     live->custom = live_run_custom(live);
     enum fs_status status = prepare_run(live, &permit, &journal, &steps, &sentence, &err);
     if (status == ST_OK) {

@@ -78,6 +78,10 @@ static void put_request(const char *command, const struct plan *plan, struct str
     strbuf_put(out, plan->keeps_names && verb_has(plan->verb, VERB_TAKES_KEEP_NAMES)
                         ? " --keep-names"
                         : "");
+    /* The run must not decide otherwise, although it may know more. */
+    strbuf_put(out, plan->were_names_open && plan->strategy == &strategy_names_not_kept
+                        ? " --no-keep-names"
+                        : "");
     put_option("--streams", plan->asked, out);
     if (verb_has(plan->verb, VERB_REPAIRS)) {
         strbuf_printf(out, " --max-erase %lld", (long long)plan->repair.limit);

@@ -66,7 +66,6 @@ static const char shown[] = "version: 1\n"
                             "  rpo: 5m\n"
                             "  lag_warn: 3m\n"
                             "failover:\n"
-                            "  keep_names: false\n"
                             "  max_sequence_gap: 100000\n"
                             "copies:\n"
                             "  auto_mirror_share: 50\n"
@@ -154,7 +153,7 @@ static void lists_shared_settings_and_empty_sections_read_back(void **state)
     strbuf_destroy(&out);
 }
 
-static void keep_names_is_read_in_any_case_and_always_shown(void **state)
+static void keep_names_is_read_in_any_case_and_shown_if_given(void **state)
 {
     static const char *const values[][2] = {{"TRUE", "true"}, {"False", "false"}};
     char text[160];
@@ -183,7 +182,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(defaults_are_filled_in_and_secrets_are_masked),
         cmocka_unit_test(what_is_shown_reads_back_and_shows_the_same),
-        cmocka_unit_test(keep_names_is_read_in_any_case_and_always_shown),
+        cmocka_unit_test(keep_names_is_read_in_any_case_and_shown_if_given),
         cmocka_unit_test(the_keys_are_listed_with_their_help),
         cmocka_unit_test(lists_shared_settings_and_empty_sections_read_back),
     };

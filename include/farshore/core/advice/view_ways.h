@@ -30,7 +30,7 @@ bool way_has_verb(enum way way, enum plan_verb *out);
 struct ways_view {
     const char *region; /* that has the problem; NULL: there is none, and the rest is empty */
     const char *server; /* for WAY_RELIEVE; NULL none */
-    bool keeps_names;   /* failover.keep_names */
+    bool keeps_names;   /* as names_mode.h decides */
     int64_t for_ns;
     enum severity severity;
     char problem[PROBLEM_TEXT_BYTES];

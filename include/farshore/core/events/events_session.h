@@ -31,6 +31,7 @@ struct evt_settings {
     int64_t stream_rto_ns;   /* until its streams accept writes again */
     const char *accept_loss; /* "account/stream", joined by blanks; NULL none */
     bool keeps_names;
+    bool lacks_keep_names; /* the configuration does not have the key */
     const char
         *accept_empty; /* failover.accept: "LIMIT:account/stream", joined by blanks; NULL none */
     const char *accept_two_regions; /* the team's reason; NULL: not accepted */

@@ -218,7 +218,7 @@ struct ready_facts {
     struct ready_plan reverse; /* for the standby's death; it has only a state and findings */
     enum ready_rehearsal streams_rehearsal;
     struct rehearsal_result last_streams_rehearsal;
-    bool keeps_names;           /* from the configuration */
+    bool keeps_names;           /* as names_mode.h decides; until then, whether they may be */
     bool lacks_keep_names;      /* the configuration does not have the key */
     bool is_scheduled;          /* an observer checks, on a machine that runs no failover */
     bool has_rehearsal_streams; /* the rows leave them out */

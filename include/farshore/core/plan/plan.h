@@ -75,6 +75,7 @@ struct plan_request {
     const char *removed_server; /* --remove-server, or NULL */
     bool is_without_dns;        /* do not change DNS records after moving the streams */
     bool keeps_names;           /* set only if the verb has VERB_TAKES_KEEP_NAMES */
+    bool leaves_names_open;     /* likewise: instead, the model decides (names_mode.h) */
     enum plan_recipe recipe;
     const struct plan_config_file *files; /* --stream-config */
     size_t file_count;
@@ -239,6 +240,7 @@ struct plan {
     uint32_t parallel_moves; /* at most so many streams move at a time */
     int64_t self_fence_ns;   /* after which watchers stop cut-off servers; 0 never */
     bool is_without_dns, is_without_kubernetes, is_without_workloads, keeps_names;
+    bool were_names_open;   /* as in the request */
     bool has_exceptions;    /* it leaves streams out with --except */
     const char *half_moved; /* the first few of those whose move is unfinished; NULL none */
     bool assumes_death, omits_consumers; /* as requested */

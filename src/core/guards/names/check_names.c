@@ -10,6 +10,7 @@
 #include "core/util/line.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/stream_limits.h"
+#include "farshore/core/model/names_mode.h"
 
 #define NAMES_OFF "keep_names is off"
 
@@ -249,8 +250,10 @@ static void report_without(struct ready_ctx *ctx, const struct name_counts *coun
     if (ctx->facts->lacks_keep_names) {
         ctx->cause = (struct ready_cause){
             .consequence = "After a failover, applications that use a stream's name may fail."};
-        ITEM(ctx, READY_WARN, "failover.keep_names",
-             "is not set, so a failover leaves each stream under its mirror's name");
+        const char *why_not = names_mode_of(ctx->model, TRI_UNKNOWN).why_not;
+        ITEM(ctx, READY_WARN, "failover.keep_names", "is not set", why_not != NULL ? ", and " : "",
+             why_not != NULL ? why_not : "",
+             ", so a failover leaves each stream under its mirror's name");
     }
     if (counts->consumers + counts->buckets > 0 || ctx->facts->lacks_keep_names) {
         REMEDY(ctx, ready_is_before(ctx, 2, 10) ? "upgrade all servers to 2.10 or newer, " : "",

@@ -368,18 +368,36 @@ static bool has_local_mirror(const struct model *model, const struct stream_row 
 }
 
 /* A stream stays displaced until its former region is back, and it or its mirror has moved there. */
-static void count_displaced(struct model *model, struct stream_row *row)
+static bool is_displaced(const struct model *model, const struct stream_row *row)
 {
     uint32_t former = moved_former_region(model, row);
     bool is_back = former != ROW_NONE && model->regions[former].moved == MOVED_NOTHING &&
                    judge_answers(model, former);
-    if (former == ROW_NONE ||
-        (is_back && row->mirror == ROW_NONE && !has_local_mirror(model, row) &&
-         moved_marker_of(model, row) == ROW_NONE)) {
-        model_free_text(model, &row->former_region);
+    return former != ROW_NONE &&
+           (!is_back || row->mirror != ROW_NONE || has_local_mirror(model, row) ||
+            moved_marker_of(model, row) != ROW_NONE);
+}
+
+static void count_displaced(struct model *model, struct stream_row *row)
+{
+    if (is_displaced(model, row)) {
+        model->regions[moved_former_region(model, row)].displaced++;
     } else {
-        model->regions[former].displaced++;
+        model_free_text(model, &row->former_region);
     }
+}
+
+enum tri moved_left_with_names(const struct model *model)
+{
+    enum tri found = TRI_UNKNOWN;
+    for (uint32_t i = 0; (i = stream_next_marked(model, i)) < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (is_displaced(model, row)) {
+            return TRI_YES;
+        }
+        found = moved_successor_of(model, row) != ROW_NONE ? TRI_NO : found;
+    }
+    return found;
 }
 
 /* Does this stream show that the region is not retired, whatever the marked stream's metadata says? */

@@ -9,6 +9,8 @@
 #include <stddef.h>
 #include <stdint.h>
 
+#include "farshore/core/formats/names.h"
+
 struct evt_stream;
 struct evt_stream_config;
 struct evt_streams;
@@ -52,6 +54,9 @@ bool moved_stays(const struct stream_row *row);
 
 /* The same, in a region whose other streams were failed over. That is counted once an interval. */
 bool moved_is_left_behind(const struct model *model, const struct stream_row *row);
+
+/* Have the streams that are failed over got their names back? TRI_UNKNOWN if none is failed over. */
+enum tri moved_left_with_names(const struct model *model);
 
 /* As view_has_gates(). */
 bool moved_has_gates(const struct model *model, size_t region);

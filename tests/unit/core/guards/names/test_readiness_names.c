@@ -59,13 +59,15 @@ static void consumers_are_only_evidence_and_buckets_a_warning(void **state)
     expect_text("promotion", READY_GO, "2 mirrors in place");
 }
 
-static void a_configuration_must_say_whether_names_are_kept(void **state)
+static void an_absent_key_warns_only_where_names_are_not_kept(void **state)
 {
     (void)state;
     expect("names", READY_GO);
     facts.lacks_keep_names = true;
-    expect_text("names", READY_WARN, "is not set, so a failover leaves each stream");
+    expect_text("names", READY_WARN, "is known to have a gate, so a failover leaves each stream");
     expect_text("names", READY_WARN, "or set it to false");
+    facts.keeps_names = true;
+    expect("names", READY_GO);
 }
 
 static void other_limits_and_retention_matter_only_under_the_mirrors_name(void **state)
@@ -483,7 +485,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         WITHOUT(consumers_are_only_evidence_and_buckets_a_warning),
-        WITHOUT(a_configuration_must_say_whether_names_are_kept),
+        WITHOUT(an_absent_key_warns_only_where_names_are_not_kept),
         WITHOUT(other_limits_and_retention_matter_only_under_the_mirrors_name),
         WITH(a_max_bytes_that_the_promotion_cannot_set_is_a_warning),
         WITH(a_prepared_deployment_is_go),
