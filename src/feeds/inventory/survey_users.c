@@ -5,6 +5,7 @@
  * Facts: CONNZ has a user's JWT unless it is a bearer token, and never the permissions of a user in a
  *        configuration file. A scoped signing key's template, the account's defaults and an auth callout
  *        replace what the user's JWT says (nats-server auth.go, accounts.go buildInternalNkeyUser).
+ *        CONNZ always names the signing key, and a scoped one also binds a bearer token and a callout's user.
  * See:   src/core/guards/domains/check_leaf.c; src/core/guards/mirrors/check_import.c;
  *        tests/unit/feeds/inventory/test_survey_users.c
  */
@@ -35,19 +36,46 @@ static bool restricts(struct json_span permissions)
            json_type(permissions, "resp") == JSON_OBJECT;
 }
 
-/* The user's publish permissions; a missing value if they cannot be known. */
-static struct json_span find_publish(const struct survey_users *users, struct json_span claims)
+/* The template of the account's scoped signing key; a missing value if the key has none. */
+static struct json_span find_template(struct json_span account, struct json_span issuer)
 {
-    char issuer[SURVEY_TEXT_BYTES] = "";
+    char key[SURVEY_TEXT_BYTES];
+    bool has_key = json_get_text(issuer, "", key, sizeof(key));
+    for (struct json_list keys = json_list(account, "signing_keys");
+         has_key && json_list_object(&keys);) {
+        if (json_is_text(keys.item, "key", key)) {
+            return json_get(keys.item, "template");
+        }
+    }
+    return (struct json_span){0};
+}
+
+/* The permissions that the server has taken from a JWT or a template; a missing value if they are hidden. */
+static struct json_span find_granted(const struct survey_users *users, struct json_span connection,
+                                     struct json_span claims)
+{
     struct json_span account = json_span_text(users->claims), own = json_get(claims, "nats");
+    struct json_span scoped = find_template(account, json_get(connection, "issuer_key"));
+    if (scoped.length > 0) {
+        return scoped;
+    }
     bool is_of_account = json_is_text(claims, "iss", users->account) ||
                          json_is_text(own, "issuer_account", users->account);
     if (!is_of_account || account.length == 0 || has_entries(account, "authorization.auth_users")) {
         return (struct json_span){0};
     }
-    (void)json_get_text(claims, "iss", issuer, sizeof(issuer));
-    for (struct json_list keys = json_list(account, "signing_keys"); json_list_object(&keys);) {
-        own = json_is_text(keys.item, "key", issuer) ? json_get(keys.item, "template") : own;
+    scoped = find_template(account, json_get(claims, "iss"));
+    return scoped.length > 0 ? scoped : own.length > 0 ? own : json_span_text("{}");
+}
+
+/* The user's publish permissions; a missing value if they cannot be known. */
+static struct json_span find_publish(const struct survey_users *users, struct json_span connection,
+                                     struct json_span claims)
+{
+    struct json_span account = json_span_text(users->claims);
+    struct json_span own = find_granted(users, connection, claims);
+    if (own.length == 0) {
+        return own;
     }
     own = restricts(own) ? own : json_get(account, "default_permissions");
     if (json_type(own, "resp") == JSON_OBJECT && !has_entries(own, "pub.allow")) {
@@ -115,7 +143,7 @@ static void take_connection(const struct survey_users *users, struct json_span c
         (void)json_get_text(connection, "authorized_user", name, sizeof(name));
     }
     add_user(users, name[0] != '\0' ? name : "(unnamed)",
-             find_publish(users, json_span_buf(&claims)));
+             find_publish(users, connection, json_span_buf(&claims)));
 }
 
 void survey_take_users(void *context, struct json_span reply)
