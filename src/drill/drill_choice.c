@@ -36,7 +36,7 @@ enum fs_status drill_choose_topology(struct drill_session *session, const char *
         return text_equal(topology, "3+3") && !session->suite.is_all &&
                        session->kinds[0]->lab.needs_arbiter
                    ? err_set(err, ST_INVALID,
-                             "the drill %s needs an arbiter: leave out --topology 3+3",
+                             "the drill %s runs with an arbiter: leave out --topology 3+3",
                              session->kinds[0]->name)
                    : ST_OK;
     }

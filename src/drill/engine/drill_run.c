@@ -16,7 +16,6 @@
 #define PLAN_NS (60 * NS_PER_S)
 #define RUN_NS (600 * NS_PER_S)
 #define UNBLOCK_NS (90 * NS_PER_S) /* for a guard's STOP to clear */
-#define REJOIN_NS (300 * NS_PER_S) /* the servers ignore a removed name for so long */
 #define WRITES_NS (90 * NS_PER_S)
 #define BETWEEN_NS (200 * NS_PER_MS)
 #define REF_BYTES 256 /* of "G23:ACCOUNT/STREAM" */
@@ -271,10 +270,7 @@ static enum fs_status run(struct drill *drill, struct drill_phase *phase, const 
 enum fs_status drill_run_plan(struct drill *drill, struct drill_phase *phase,
                               const char *const *words, struct err *err)
 {
-    /* Without an arbiter, the failover has removed a server from the meta group. */
-    bool awaits_removed = !drill->has_arbiter && drill->settings->domains == NULL &&
-                          strcmp(words[0], "failover") != 0;
-    int64_t until_ns = clock_mono_ns() + UNBLOCK_NS + (awaits_removed ? REJOIN_NS : 0);
+    int64_t until_ns = clock_mono_ns() + UNBLOCK_NS;
     enum fs_status status = ST_AGAIN;
     while (status == ST_AGAIN) {
         struct json_span made;

@@ -123,7 +123,7 @@ const struct drill_kind drill_region_retire = {
     .name = "region-retire",
     .title = "the replacement of rg1",
     .summary = "lose the primary region for good, build a new one, and fail back",
-    .lab = {.keeps_names = true},
+    .lab = {.keeps_names = true, .needs_arbiter = true},
     .objectives = objectives,
     .phases = phases,
     .check = check,

@@ -13,6 +13,7 @@
 
 #define HEALTHY_NS (120 * NS_PER_S)
 #define RETURN_NS (300 * NS_PER_S)
+#define ORDERS_NS (600 * NS_PER_S) /* longer than `lab orders` waits for a removed server */
 #define EXPORT_NS (60 * NS_PER_S)
 #define SNAPSHOT_NS (65 * NS_PER_S)
 #define STALL_NS NS_PER_S
@@ -27,7 +28,7 @@ static bool keeps_names(const struct drill *drill)
 static enum fs_status run_orders(struct drill *drill, const char *job, struct err *err)
 {
     const char *const words[] = {"lab", "orders", job, drill->lab, NULL};
-    return keeps_names(drill) ? drill_succeed(drill, words, RETURN_NS, err) : ST_OK;
+    return keeps_names(drill) ? drill_succeed(drill, words, ORDERS_NS, err) : ST_OK;
 }
 
 /* Add one of the last job's counts to the report, and return it. */
@@ -57,6 +58,9 @@ static enum fs_status return_under_clients(struct drill *drill, struct drill_pha
                                            struct err *err)
 {
     const char *region = drill->report->from;
+    if (!drill->has_arbiter) {
+        drill_log(drill, "%-9s the removed server joins 5 minutes after the failover", "");
+    }
     TRY(run_orders(drill, "return", err));
     long long acked = (long long)json_u64(json_span_buf(&drill->runner.output), "acked");
     long long refused = (long long)json_u64(json_span_buf(&drill->runner.output), "locks_refused");

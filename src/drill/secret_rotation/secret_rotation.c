@@ -283,7 +283,7 @@ const struct drill_kind drill_secret_rotation = {
     .name = "secret-rotation",
     .title = "a secret is rotated during a failover",
     .summary = "rotate a secret during a failover; the standby must have it before DNS moves",
-    .lab = {.rate_per_s = 10, .options = {"--secrets"}},
+    .lab = {.rate_per_s = 10, .needs_arbiter = true, .options = {"--secrets"}},
     .objectives =
         (const struct drill_objective_spec[]){{"secret_stale", DRILL_TIME, 5 * NS_PER_MINUTE}, {0}},
     .phases =

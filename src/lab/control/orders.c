@@ -32,7 +32,7 @@
 #define TAIL "tail" /* and of `crash` */
 #define BACKLOG 20  /* orders of each of these two kinds */
 #define LOCKS 20
-#define ORDERS_MAX 16384 /* of one client */
+#define ORDERS_MAX 32768 /* of one client */
 #define SUBJECT_BYTES 128
 #define REQUEST_MS 700
 #define PATIENT_MS 5000
@@ -41,6 +41,7 @@
 #define RETRY_NS (250 * NS_PER_MS)
 #define SETTLE_MS 60000
 #define RETURN_MS 180000
+#define REJOIN_MS 300000 /* the servers ignore a removed name for so long */
 #define AFTER_NS (3 * NS_PER_S)
 #define PULL "{\"batch\":100,\"expires\":2000000000}"
 
@@ -297,7 +298,9 @@ static bool has_no_old_stream(const struct lab_layout *layout, int node)
 static enum fs_status start_region(const struct lab_layout *layout, struct err *err)
 {
     char missing[256] = "";
-    int64_t until_ms = clock_mono_ms() + RETURN_MS;
+    /* Without an arbiter, the failover has removed one of its servers from the meta group. */
+    int64_t until_ms =
+        clock_mono_ms() + RETURN_MS + (layout->topology == LAB_TOPOLOGY_3_3 ? REJOIN_MS : 0);
     enum fs_status status = inject(layout, "start", layout->regions[0].name, err);
     for (int node = 0; status == ST_OK && node < layout->regions[0].node_count;) {
         if (has_no_old_stream(layout, node) && monitor_has_meta(layout, missing, sizeof missing)) {

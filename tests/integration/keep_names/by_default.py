@@ -19,7 +19,7 @@ class Site(Gated):
         return {key: value for key, value in settings.items() if key != "failover"}
 
     def lose_east(self):
-        self.publish("orders.new", ["first"], "east")
+        self.publish("orders.new", [1], "east")
         self.wait_until_mirrored()
         self.wait_until_saved()
         self.kill("east")
@@ -42,7 +42,7 @@ def kept(site):
     site.check_command("failover", "--keep-names")
     result = site.finish("failover", waive=WAIVED, retry_on=AFTER_LOSS)
     check("the run's id tells fence watchdogs that it reclaims", "failover_reclaim" in result["run"], result)
-    check("the stream has its name", site.payloads("ORDERS") == ["first"], site.payloads("ORDERS"))
+    check("the stream has its name", site.payloads("ORDERS") == ["1"], site.payloads("ORDERS"))
     pass_gates(site)
     site.return_east()
     site.finish("failback", waive=WAIVED, retry_on=AFTER_RESTART)
