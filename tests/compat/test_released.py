@@ -24,7 +24,7 @@ FIXTURES_0_5_0, FIXTURES_0_6_0 = TESTS / "fixtures" / "eee7351d", TESTS / "fixtu
 
 def with_new_defaults(shown):
     """An old `config show`, with the defaults that the changelog's upgrade steps have changed. No fixture sets these values."""
-    return shown.replace("keep_deleted: 7d", "keep_deleted: 1d")
+    return shown.replace("keep_deleted: 7d", "keep_deleted: 1d").replace("  keep_names: false\n", "")
 
 
 class Case(unittest.TestCase):

@@ -7,9 +7,10 @@ import sys
 import parts
 from checks import check
 from deployment import ORIGINS
-from gate import pass_gates
+from gate import EAST, pass_gates
 from guards import AFTER_LOSS, AFTER_RESTART
 from restored import Gated
+from watcher import wait_until_sound, watch
 
 WAIVED = ["G4", "G23:*", "G33:*"]
 
@@ -45,6 +46,9 @@ def kept(site):
     check("the stream has its name", site.payloads("ORDERS") == ["1"], site.payloads("ORDERS"))
     pass_gates(site)
     site.return_east()
+    watch(site, EAST)
+    wait_until_sound(site)
+    site.finish("reconcile", retry_on=AFTER_RESTART)
     site.finish("failback", waive=WAIVED, retry_on=AFTER_RESTART)
     check("it is home under its name", site.info("ORDERS")["cluster"]["name"] == "east", site.info("ORDERS"))
 

@@ -33,7 +33,7 @@ static void every_job_is_listed_once_and_has_work(void **state)
 static void a_feed_can_be_ended_and_does_not_run_without_being_configured(void **state)
 {
     (void)state;
-    static const struct config config;
+    static const struct config config = {.failover.keep_names_place.line = 1}; /* it is false */
     const struct session_options options = {.config = &config, .is_observer = true};
     const struct feed_env env = {.options = &options, .config = &config};
     for (size_t i = 0; i < ARRAY_COUNT(listed); i++) {
