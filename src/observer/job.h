@@ -76,6 +76,7 @@ struct observer_job {
     JOB(expiry) \
     JOB(erase) \
     JOB(pulls) \
+    JOB(pull_sample) \
     JOB(check) \
     JOB(webhooks)
 /* clang-format on */

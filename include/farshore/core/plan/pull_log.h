@@ -9,6 +9,8 @@
  *   pulls.status   {"since_ms":N,"at_ms":N}, rewritten while the observer listens; "denied" if it may not
  *   pulls.0 - .63  {"since_ms":N,"pulls":[{"account","stream","consumer","inbox","batch","max_bytes"}]}
  *                  A row is one client, with its newest inbox, and "counts":true if it numbers its requests.
+ *                  One that asks for no heartbeats has "no_heartbeat":true, and may have a "group".
+ *   pulls.sampled-0 - .sampled-63   the same, only of clients without heartbeats, and written on any day
  */
 #ifndef FARSHORE_CORE_PULL_LOG_H
 #define FARSHORE_CORE_PULL_LOG_H
@@ -21,6 +23,7 @@
 
 #define PULL_KEY_PREFIX "$KV.FARSHORE_STATE.pulls."
 #define PULL_STATUS_KEY "status"
+#define PULL_SAMPLE_KEYS "sampled-"
 /* A member of the requests that a bridge repeats, which are not logged. Servers ignore it. */
 #define PULL_REPEATED_KEY "farshore"
 #define PULL_SHARDS 64
@@ -28,14 +31,17 @@
 #define PULL_CONSUMER_ROWS 32 /* the inboxes of stopped clients must not fill a shard */
 #define PULL_NAME_BYTES 256
 #define PULL_INBOX_BYTES 128
+#define PULL_GROUP_BYTES 17 /* servers allow 16 characters */
 
 struct pull {
     char stream[PULL_NAME_BYTES], consumer[PULL_NAME_BYTES], inbox[PULL_INBOX_BYTES];
-    uint64_t batch, max_bytes; /* the largest that the client requested */
-    bool is_fetch;             /* it lacks the heartbeat of a consume loop */
-    bool counts;               /* the client was seen with several numbered reply subjects */
-    size_t login;              /* in a shard: which of the observer's logins saw it */
-    uint64_t order;            /* in a shard: higher for a later request */
+    char group[PULL_GROUP_BYTES]; /* its priority group; "" none */
+    uint64_t batch, max_bytes;    /* the largest that the client requested */
+    bool is_fetch;                /* it lacks the heartbeat of a consume loop */
+    bool lacks_heartbeat;         /* it has none at all, so its client may have no timer */
+    bool counts;                  /* the client was seen with several numbered reply subjects */
+    size_t login;                 /* in a shard: which of the observer's logins saw it */
+    uint64_t order;               /* in a shard: higher for a later request */
 };
 
 /* The newest inboxes of the streams that pull_shard_of() maps to it. Zero it first. */
@@ -48,8 +54,8 @@ struct pull_shard {
 
 size_t pull_shard_of(const char *stream);
 
-/* Read a client's pull request. False if it is malformed, does not wait, belongs to a priority
- * group or to farshore, or if its reply subject (may be NULL) does not begin with _INBOX. */
+/* Read a client's pull request. False if it is malformed, does not wait, is farshore's, has both
+ * heartbeats and a priority group, or if its reply subject (may be NULL) does not begin with _INBOX. */
 bool pull_parse(const char *subject, const char *reply, struct json_span body, struct pull *out);
 
 /* Add or refresh a client. False if the shard was full, and its oldest client was dropped. */
@@ -64,7 +70,7 @@ void pull_shard_put(const struct pull_shard *shard, const char *const *accounts,
 void pull_shard_read(struct json_span value, const char *account, const char *stream,
                      struct pull_shard *out);
 
-/* False for a consumer whose clients are always left alone. info: its CONSUMER.INFO. */
+/* False for a consumer whose clients are left alone if they have heartbeats. info: its CONSUMER.INFO. */
 bool pull_can_wake(struct json_span info);
 
 #define PULL_LEAVE (-1)

@@ -5,15 +5,18 @@
  * How:   for each client that the observer saw, send the consumer a pull request that has already
  *        expired. The server answers the client "408 Request Timeout", as at the end of any request.
  * Rules: no message is delivered for such a request, so the steps change nothing and may be repeated.
- *        A client that was woken has a request or a message, so a later step leaves it alone.
+ *        A client that was woken has a request or a message, so a later step leaves it alone,
+ *        unless it has no heartbeats.
  *        They never fail: a problem is only reported in the step's text.
  * See:   include/farshore/core/plan/pull_log.h; tests/integration/keep_names/pull_again.py
  */
+#include "step_pulls.h"
+
 #include <stdio.h>
 #include <stdlib.h>
 
 #include "actions/client/bulk.h"
-#include "actions/steps/step.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/wait.h"
@@ -24,6 +27,7 @@
 #define READ_NS NS_PER_S
 #define DENIAL_NS (20 * NS_PER_MS) /* for the server's report of a missing permission */
 #define PERIOD_MS 32000            /* by default, clients repeat their requests within 30 s */
+#define FRESH_MS 2000              /* the observer writes its status every second */
 #define NOT_FOUND 404
 #define MAY_PAUSE "pull consumers may pause for 30 s"
 
@@ -37,21 +41,40 @@ static bool read_key(struct step_ctx *ctx, const char *key, struct api_reply *re
            (reply->outcome == OUTCOME_OK || reply->status == NOT_FOUND);
 }
 
-/* The known clients of a stream, which the caller frees. NULL if they cannot be read: see reply. */
+/* A shard's two values: the sampled clients, and those that were seen in an outage or a move. */
+struct shard_values {
+    size_t shard;
+    struct api_reply *replies[2];
+};
+
+static enum step_check read_value(struct step_ctx *ctx, size_t index, void *context)
+{
+    const struct shard_values *values = context;
+    char key[sizeof(PULL_SAMPLE_KEYS) + NUMBER_TEXT_BYTES];
+    (void)snprintf(key, sizeof(key), "%s%zu", index == 0 ? PULL_SAMPLE_KEYS : "", values->shard);
+    return read_key(ctx, key, values->replies[index])
+               ? STEP_CHECK_YES
+               : step_report(ctx, STEP_CHECK_NO, "%s", values->replies[index]->text);
+}
+
+/* The known clients of a stream, which the caller frees. NULL if they cannot be read: see ctx->text.
+ * `reply` receives the value of an outage or a move. */
 static struct pull_shard *read_clients(struct step_ctx *ctx, const char *account,
                                        const char *stream, struct api_reply *reply)
 {
-    char key[NUMBER_TEXT_BYTES];
-    number_print_u64(key, pull_shard_of(stream));
-    if (!read_key(ctx, key, reply)) {
+    API_REPLY(sampled);
+    struct shard_values values = {pull_shard_of(stream), {&sampled, reply}};
+    if (step_check_together(ctx, ARRAY_COUNT(values.replies), read_value, &values) !=
+        STEP_CHECK_YES) {
         return NULL;
     }
     struct pull_shard *clients = calloc(1, sizeof(*clients));
-    if (clients != NULL) {
-        pull_shard_read(json_span_buf(&reply->body), account, stream, clients);
-    } else {
-        (void)snprintf(reply->text, sizeof(reply->text), "out of memory");
+    if (clients == NULL) {
+        step_note(ctx, "out of memory");
+        return NULL;
     }
+    pull_shard_read(json_span_buf(&sampled.body), account, stream, clients);
+    pull_shard_read(json_span_buf(&reply->body), account, stream, clients);
     return clients;
 }
 
@@ -153,7 +176,7 @@ static enum fs_status execute_wake(struct step_ctx *ctx, struct api_reply *reply
                                 read_clients(ctx, plan_step_key(step), step->stream, &shard)};
     if (wake.clients == NULL) {
         (void)step_done(reply, "WARN: " MAY_PAUSE ": cannot read the clients' inboxes: %.300s",
-                        shard.text);
+                        ctx->text);
     } else if (wake.clients->count == 0) {
         (void)step_done(reply, "no pull client of this stream is known");
     } else if (wake_clients(&wake) != ST_OK) {
@@ -204,6 +227,16 @@ static bool may_wait(struct listen_ctx *listen)
     }
     return listen->problem == NULL &&
            !(listen->is_observed && listen->at_ms - listen->since_ms > PERIOD_MS);
+}
+
+/* The clocks may differ, so a status that looks old still counts once it changes. */
+void step_await_pull_listener(struct step_ctx *ctx)
+{
+    struct listen_ctx listen = {.ctx = ctx};
+    while (may_wait(&listen) && !listen.is_observed && !step_is_stopping(ctx) &&
+           (uint64_t)(clock_wall_ns() / NS_PER_MS) - listen.at_ms > FRESH_MS) {
+        wait_sleep(WAIT_PULLS_SEEN.pause_ns);
+    }
 }
 
 /* Has the observer seen a client of each consumer in the list that has a waiting request? */

@@ -6,7 +6,8 @@
  *          INBOX.NUMBER     nats.java counts its requests, and nats.js keeps its number
  *          INBOX.NUID, NUID nats.go's legacy and new Fetch take a new NUID for each call
  * Rules: a client that is wrongly told that its request expired asks for a second batch, which may
- *        overflow its buffer. So every doubt leaves the client alone.
+ *        overflow its buffer. So every doubt leaves a client with heartbeats alone. One without them
+ *        may wait for ever (nats-jetstream for Python), so there a doubt wakes it.
  * See:   include/farshore/core/plan/pull_log.h; tests/unit/core/plan/consumers/test_pull_log.c
  */
 #include "farshore/core/plan/pull_log.h"
@@ -18,6 +19,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/permission.h"
+#include "farshore/core/plan/pull_bridge.h"
 #include "farshore/core/util/small_json.h"
 
 #define INBOX_PREFIX "_INBOX"
@@ -69,6 +71,13 @@ static bool copy_name(char out[PULL_NAME_BYTES], const char *name, size_t length
     return true;
 }
 
+static bool read_group(struct json_span from, struct pull *out)
+{
+    out->group[0] = '\0';
+    return !json_has(from, "group") || json_is_text(from, "group", "") ||
+           (out->lacks_heartbeat && json_get_text(from, "group", out->group, sizeof(out->group)));
+}
+
 bool pull_parse(const char *subject, const char *reply, struct json_span body, struct pull *out)
 {
     const char *stream = js_subject_after(subject, JS_CONSUMER_NEXT);
@@ -79,12 +88,13 @@ bool pull_parse(const char *subject, const char *reply, struct json_span body, s
     *out = (struct pull){0};
     text_copy(out->inbox, sizeof(out->inbox), reply);
     uint64_t heartbeat_ns = json_u64(body, "idle_heartbeat");
+    out->lacks_heartbeat = heartbeat_ns == 0;
     out->is_fetch =
         heartbeat_ns < json_u64(body, "expires") / 2 && heartbeat_ns < (uint64_t)HEARTBEAT_MOST_NS;
     return dot != NULL && copy_name(out->stream, stream, (size_t)(dot - stream)) &&
            copy_name(out->consumer, dot + 1, strlen(dot + 1)) && read_sizes(body, out) &&
            json_u64(body, "expires") > (uint64_t)NS_PER_MS && !json_has(body, PULL_REPEATED_KEY) &&
-           (!json_has(body, "group") || json_is_text(body, "group", ""));
+           read_group(body, out);
 }
 
 static const char *last_token(const char *inbox)
@@ -134,6 +144,7 @@ static bool refresh(struct pull_shard *shard, struct pull *row, const struct pul
         memcpy(row->inbox, pull->inbox, sizeof(row->inbox));
     }
     row->counts = row->counts || is_numbered;
+    row->lacks_heartbeat = row->lacks_heartbeat && !is_new; /* a fetch has a timeout of its own */
     row->batch = pull->batch > row->batch ? pull->batch : row->batch;
     row->max_bytes = pull->max_bytes > row->max_bytes ? pull->max_bytes : row->max_bytes;
     row->order = shard->requests;
@@ -186,7 +197,9 @@ void pull_shard_put(const struct pull_shard *shard, const char *const *accounts,
                              JSON_TEXT("account", accounts[row->login]),
                              JSON_TEXT("consumer", row->consumer), JSON_TEXT("inbox", row->inbox),
                              JSON_UINT("batch", row->batch), JSON_UINT("max_bytes", row->max_bytes),
-                             JSON_IF(row->counts, JSON_BOOL("counts", true))));
+                             JSON_IF(row->counts, JSON_BOOL("counts", true)),
+                             JSON_IF(row->lacks_heartbeat, JSON_BOOL("no_heartbeat", true)),
+                             JSON_IF(row->group[0] != '\0', JSON_TEXT("group", row->group))));
     }
     json_close(&json, ']');
     json_close(&json, '}');
@@ -199,11 +212,12 @@ void pull_shard_read(struct json_span value, const char *account, const char *st
     text_copy(pull.stream, sizeof(pull.stream), stream);
     for (struct json_list rows = json_list(value, "pulls"); json_list_object(&rows);) {
         struct json_span row = rows.item;
+        pull.lacks_heartbeat = json_is_true(row, "no_heartbeat");
         if (json_is_text(row, "stream", stream) &&
             (json_is_text(row, "account", account) || json_is_text(row, "account", "")) &&
             json_get_text(row, "consumer", pull.consumer, sizeof(pull.consumer)) &&
             json_get_text(row, "inbox", pull.inbox, sizeof(pull.inbox)) &&
-            is_client_inbox(pull.inbox) && read_sizes(row, &pull)) {
+            is_client_inbox(pull.inbox) && read_sizes(row, &pull) && read_group(row, &pull)) {
             pull.counts = json_is_true(row, "counts");
             (void)pull_shard_add(out, &pull);
         }
@@ -232,12 +246,30 @@ static int64_t quiet_ns(struct json_span info)
     return now_ns > last_ns ? now_ns - last_ns : 0;
 }
 
+static bool can_wake_client(const struct pull *pull, struct json_span info)
+{
+    if (!pull->lacks_heartbeat) {
+        return pull_can_wake(info) && !json_is_true(info, "paused");
+    }
+    bool has_its_group = pull->group[0] != '\0'
+                             ? json_lists_text(info, "config.priority_groups", pull->group)
+                             : !json_has(info, "config.priority_groups");
+    return has_its_group && !json_has(info, "config.deliver_subject") && !bridge_has_paused(info);
+}
+
 int64_t pull_doubt_ns(const struct pull *pull, struct json_span info)
 {
     uint64_t waiting = 0, unacked = 0;
-    if (!pull_can_wake(info) || json_is_true(info, "paused") ||
-        !json_get_u64(info, "num_waiting", &waiting) ||
-        !json_get_u64(info, "num_ack_pending", &unacked) || waiting > 0) {
+    if (!can_wake_client(pull, info) || !json_get_u64(info, "num_waiting", &waiting) ||
+        !json_get_u64(info, "num_ack_pending", &unacked)) {
+        return PULL_LEAVE;
+    }
+    /* The consumer's requests and messages may be those of another client. Without acks, though, a
+     * fetch that is ended early loses the messages that are on their way. */
+    if (pull->lacks_heartbeat && !json_is_text(info, "config.ack_policy", "none")) {
+        return 0;
+    }
+    if (waiting > 0) {
         return PULL_LEAVE;
     }
     /* A working client pulls again when half of its batch is left. */
@@ -252,10 +284,14 @@ int64_t pull_doubt_ns(const struct pull *pull, struct json_span info)
 }
 
 /* A busy nats.java client only refills a part of its batch, and would count the rest as requested for
- * ever. It never counts below zero, so too high a figure is harmless. nats.js would request that much. */
+ * ever. It never counts below zero, so too high a figure is harmless. nats.js would request that much.
+ * nats-jetstream counts each request that was lost or refused, so it gets the highest figure. */
 static uint64_t unused_of(const struct pull *pull, uint64_t seen, uint64_t limit)
 {
     uint64_t most = limit > 0 && limit < BATCH_MOST ? limit : BATCH_MOST;
+    if (pull->lacks_heartbeat && seen > 0) {
+        return most;
+    }
     if (!pull->counts) {
         return seen;
     }
@@ -267,5 +303,6 @@ void pull_put_expired(const struct pull *pull, struct json_span info, struct str
     uint64_t batch = unused_of(pull, pull->batch, json_u64(info, "config.max_batch"));
     uint64_t bytes = unused_of(pull, pull->max_bytes, json_u64(info, "config.max_bytes"));
     JSON_PUT(out, JSON_UINT("batch", batch), JSON_UINT("max_bytes", bytes),
-             JSON_UINT("expires", EXPIRED_NS));
+             JSON_UINT("expires", EXPIRED_NS),
+             JSON_IF(pull->group[0] != '\0', JSON_TEXT("group", pull->group)));
 }

@@ -8,6 +8,7 @@
 
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/plan/pull_bridge.h"
 #include "farshore/core/plan/pull_log.h"
 
 #define SUBJECT JS_CONSUMER_NEXT "ORDERS.worker"
@@ -20,6 +21,7 @@
 #define ROW(inbox)                                                                                 \
     "{\"stream\":\"ORDERS\",\"account\":\"\",\"consumer\":\"worker\",\"inbox\":\"" inbox           \
     "\",\"batch\":1}"
+#define TIMERLESS "{\"expires\":30000000000,\"batch\":100}"
 #define ACKS "\"ack_policy\":\"explicit\""
 
 static struct pull_shard shard, stored;
@@ -55,7 +57,8 @@ static void only_a_waiting_request_with_a_clients_inbox_is_stored(void **state)
     assert_false(accepts("_INBOX.>", REQUEST));
     assert_false(accepts("_INBOX.farshore.a.0", REQUEST));
     assert_false(accepts("_INBOX.a", "{\"batch\":1,\"no_wait\":true}"));
-    assert_false(accepts("_INBOX.a", "{\"batch\":1,\"expires\":30000000000,\"group\":\"g\"}"));
+    assert_false(accepts(
+        "_INBOX.a", "{\"batch\":1,\"expires\":30000000000,\"group\":\"g\",\"idle_heartbeat\":1}"));
     assert_false(accepts("_INBOX.a", "{\"batch\":9223372036854775808,\"expires\":30000000000}"));
 }
 
@@ -216,6 +219,41 @@ static void only_a_consumer_that_has_just_worked_needs_a_second_look(void **stat
     assert_int_equal(doubt_after("02", 0, "\"paused\":true,"), PULL_LEAVE);
 }
 
+static void a_client_without_heartbeats_is_woken_in_any_doubt(void **state)
+{
+    (void)state;
+    add("_INBOX.python", TIMERLESS);
+    assert_int_equal(pull_doubt_ns(&pull, INFO("\"ack_policy\":\"none\"", 0, 0)), 0);
+    assert_int_equal(doubt_after("02", 0, "\"paused\":true,"), 0);
+    assert_int_equal(pull_doubt_ns(&pull, INFO(ACKS, 1, 400)), 0);
+    assert_int_equal(pull_doubt_ns(&pull, INFO("\"ack_policy\":\"none\"", 1, 0)), PULL_LEAVE);
+    assert_int_equal(
+        pull_doubt_ns(&pull, INFO(ACKS ",\"pause_until\":\"" BRIDGE_PAUSED_UNTIL "\"", 0, 0)),
+        PULL_LEAVE);
+    assert_int_equal(pull_doubt_ns(&pull, json_span_text(NULL)), PULL_LEAVE);
+}
+
+static void short_fetches_without_heartbeats_are_left_alone_in_doubt(void **state)
+{
+    (void)state;
+    add(PROCESS "0000000001", TIMERLESS);
+    add(PROCESS "0000000002", TIMERLESS);
+    assert_int_equal(pull_doubt_ns(&shard.rows[0], INFO(ACKS, 1, 0)), PULL_LEAVE);
+}
+
+static void a_client_without_heartbeats_keeps_its_group_and_loses_all_that_it_counts(void **state)
+{
+    (void)state;
+    TEXT_BUF(value);
+    add("_INBOX.python", "{\"expires\":30000000000,\"batch\":100,\"group\":\"g\"}");
+    pull_shard_put(&shard, (const char *const[]){""}, 7, &value);
+    assert_int_equal(read_back(value.text, "SHOP", "ORDERS"), 1);
+    assert_expired("{}", "{\"batch\":2147483647,\"max_bytes\":0,\"expires\":1,\"group\":\"g\"}");
+    assert_int_equal(pull_doubt_ns(&pull, INFO(ACKS ",\"priority_groups\":[\"g\"]", 0, 0)), 0);
+    assert_int_equal(pull_doubt_ns(&pull, INFO(ACKS ",\"priority_groups\":[\"h\"]", 0, 0)),
+                     PULL_LEAVE);
+}
+
 #define TEST(name) cmocka_unit_test_setup(name, begin)
 
 int main(void)
@@ -232,6 +270,9 @@ int main(void)
         TEST(a_full_shard_reports_that_it_drops_its_oldest_inbox),
         TEST(a_client_that_may_be_working_is_left_alone),
         TEST(only_a_consumer_that_has_just_worked_needs_a_second_look),
+        TEST(a_client_without_heartbeats_is_woken_in_any_doubt),
+        TEST(short_fetches_without_heartbeats_are_left_alone_in_doubt),
+        TEST(a_client_without_heartbeats_keeps_its_group_and_loses_all_that_it_counts),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
