@@ -261,6 +261,12 @@ struct wait_time {
 #define WAIT_BRIDGE_UNFILLED WAIT_UP_TO(4000, 25)
 /* By default, the pull requests of clients expire after 30 s. */
 #define WAIT_PULLS_EXPIRED WAIT_UP_TO(35000, 200)
+/* For a second connection of a run, and for room in its send queue. */
+#define WAIT_PULL_LISTENER WAIT_UP_TO(5000, 10)
+/* For a consumer's next leader after a step-down, which takes some 20 ms unless the transfer fails. */
+#define WAIT_CONSUMER_LEADER WAIT_UP_TO(10000, 100)
+/* For clients to pull again after "409 Leadership Change". */
+#define WAIT_PULLS_REPEATED WAIT_UP_TO(1000, 25)
 /* For the observer to notice the run. Its status then decides how long to wait for a pull. */
 #define WAIT_PULLS_SEEN WAIT_UP_TO(8000, 250)
 /* Disconnected clients reconnect within 2 s by default. The plan gives the limit. */
@@ -328,6 +334,8 @@ struct wait_time {
 #define WAIT_REHEARSAL_SPACE WAIT_ATTEMPTS(4, 1000)
 /* A fence watchdog checks each second whether its lab exists. */
 #define WAIT_WATCHDOG_ENDED WAIT_UP_TO(10000, 50)
+/* For a consumer's followers to apply the end of a pull request. */
+#define DELAY_PULLS_FORGOTTEN_NS (200 * NS_PER_MS)
 /* Between a rehearsal's checks for a real run, to which it gives way. */
 #define DELAY_REAL_RUN_NS (250 * NS_PER_MS)
 /* Between checks whether a drill's process has ended, or a signal has come. */

@@ -109,6 +109,9 @@ DECLARE(consumer,
              LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "DELETE.{stream}.{consumer}"),
              CONSUMER(REQUIRED, "INFO.{origin}.{consumer}"),
              CONSUMER(REQUIRED, "DELETE.{origin}.{consumer}"),
+             CONSUMER(SOMETIMES, "PAUSE.{stream}.{consumer}"),
+             CONSUMER(SOMETIMES, "LEADER.STEPDOWN.{stream}.{consumer}"),
+             CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.{consumer}"),
              STREAM(SOMETIMES, "MSG.GET.{stream}")),
         .failover = MIRROR);
 DECLARE(verify,
@@ -123,9 +126,13 @@ DECLARE(drain,
 DECLARE(shed_leaders, LIST(JSZ(REQUIRED))); /* and what RELIEVE declares */
 DECLARE(quiesce, LIST(JSZ(REQUIRED), STREAM(SOMETIMES, "INFO.{expect}"),
                       STREAM(SOMETIMES, "MSG.GET.{stream}")));
-DECLARE(end_pulls, LIST(JSZ(REQUIRED), LISTS(REQUIRED, "{stream}"),
-                        CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"),
-                        CONSUMER(SOMETIMES, "CREATE.{stream}.*")));
+#define READS_PULLS OWN(SOMETIMES, JS_KV_GET("FARSHORE_STATE") "pulls.*")
+DECLARE(end_pulls,
+        LIST(JSZ(REQUIRED), READS_PULLS, LISTS(REQUIRED, "{stream}"),
+             CONSUMER(SOMETIMES, "DURABLE.CREATE.{stream}.*"),
+             CONSUMER(SOMETIMES, "CREATE.{stream}.*"), CONSUMER(SOMETIMES, "PAUSE.{stream}.*"),
+             CONSUMER(SOMETIMES, "LEADER.STEPDOWN.{stream}.*"),
+             CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.*")));
 DECLARE(copy,
         LIST(READS_BOTH, FETCHES("{stream}"), FETCHES("{expect}"),
              STREAM(SOMETIMES, "PURGE.{tail}"), STREAM(SOMETIMES, "UPDATE.{stream}"),
@@ -235,6 +242,7 @@ DECLARE(adopt,
              CONSUMER(SOMETIMES, "DELETE.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "RESET.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "PAUSE.{stream}.{consumer}"),
+             CONSUMER(SOMETIMES, "LEADER.STEPDOWN.{stream}.{consumer}"),
              CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.{consumer}"), APP(SOMETIMES, JS_ACK ">"),
              FETCHES("{interim}"), STREAM(SOMETIMES, "PURGE.{stream}")),
         .reclaim = ORIGIN);
@@ -254,7 +262,6 @@ DECLARE(disconnect,
         LIST(SYS(REQUIRED, SYS_PING_CONNZ), SYS(REQUIRED, SYS_SERVER_REQUEST "*.KICK"),
              JSZ(SOMETIMES)),
         .only = &strategy_domains);
-#define READS_PULLS OWN(SOMETIMES, JS_KV_GET("FARSHORE_STATE") "pulls.*")
 DECLARE(listen, LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}")));
 DECLARE(wake_clients,
         LIST(READS_PULLS, LISTS(SOMETIMES, "{stream}"), CONSUMER(SOMETIMES, "MSG.NEXT.{stream}.*"),

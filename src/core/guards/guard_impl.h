@@ -138,7 +138,8 @@ struct guard {
     GUARD(link)                                                                                    \
     GUARD(move_space)                                                                              \
     GUARD(origin_quorum)                                                                           \
-    GUARD(drain)
+    GUARD(drain)                                                                                   \
+    GUARD(pull_loops)
 
 #define GUARD(name) extern const struct guard guard_##name;
 GUARD_LIST

@@ -4,10 +4,10 @@
  * Why:   servers refuse an application's CreateOrUpdateConsumer if the deliver policy differs, so a
  *        consumer that was recreated by_start_sequence keeps such an application from starting.
  * How:   most consumers come with their stream, at their floors (adopt_presets.c). Any other
- *        is created with its own policy, and closed to its clients: a pull consumer refuses all but
- *        very short requests, and a push consumer delivers to a subject without subscribers. It is
- *        then reset to its floor (from 2.14 on), or its old messages are fetched and acknowledged. A
- *        last update opens it. If all that fails, it becomes by_start_sequence.
+ *        is created with its own policy, and closed to its clients: a push consumer delivers to a subject
+ *        without subscribers, and a pull consumer is held (pull_drop.h). It is then reset to its floor.
+ *        Before 2.14 its old messages are fetched and acknowledged instead, so it refuses all but very
+ *        short requests. A last update opens it. If all that fails, it becomes by_start_sequence.
  * Rules: a consumer that an application has declared keeps its config, and is moved in place, because
  *        deleting it would end its clients' loops. It is deleted only if it would otherwise skip
  *        messages, and then only once no pull request waits. No message after the floor is ever acknowledged here.
@@ -37,6 +37,7 @@
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/stream_ref.h"
+#include "pull_drop.h"
 
 #define MARK "farshore: being moved to its ack floor" /* description while it is closed */
 #define STREAM_REPLY_NS (10 * NS_PER_S)
@@ -148,13 +149,34 @@ static bool must_unpause(const struct adoption *adoption)
            json_get_time(adoption->config, "pause_until", &until_ns) && until_ns > clock_wall_ns();
 }
 
-/* An update cannot change pause_until, so send CONSUMER.PAUSE. ST_END if that is denied. */
-static enum fs_status pause_again(const struct adoption *adoption)
+/* A refusal ends the loops of some clients, so a consumer that nothing is fetched from is held instead. */
+static bool closes_by_hold(const struct adoption *adoption)
+{
+    return !is_push(adoption) && step_has_planned(adoption->ctx, PLAN_CAN_RESET);
+}
+
+/* Give the consumer the pause_until of its own config, or none. An update cannot change that. */
+static enum fs_status restore_pause(const struct adoption *adoption)
 {
     struct json_span until = json_get(adoption->config, "pause_until");
-    enum fs_status status =
-        send_request(adoption, JS_CONSUMER_PAUSE, JSON_BODY(JSON_SPAN("pause_until", until)));
+    return send_request(adoption, JS_CONSUMER_PAUSE,
+                        JSON_BODY(JSON_IF(until.length > 0, JSON_SPAN("pause_until", until))));
+}
+
+/* ST_END if that is denied. */
+static enum fs_status pause_again(const struct adoption *adoption)
+{
+    enum fs_status status = restore_pause(adoption);
     return status == ST_REFUSED && adoption->reply->is_denied ? ST_END : status;
+}
+
+/* End a hold. It leaves the adoption's reply alone. */
+static enum fs_status release(const struct adoption *held)
+{
+    API_REPLY(reply);
+    struct adoption adoption = *held;
+    adoption.reply = &reply;
+    return restore_pause(&adoption);
 }
 
 size_t adopt_list_closing(const struct adoption *adoption, const char *mark,
@@ -163,6 +185,10 @@ size_t adopt_list_closing(const struct adoption *adoption, const char *mark,
     out[0] = (struct edit){"description", mark};
     if (is_push(adoption)) {
         out[1] = (struct edit){"deliver_subject", "\"_HELD.consumer\""};
+        return 2;
+    }
+    if (closes_by_hold(adoption)) {
+        out[1] = (struct edit){"pause_until", CONSUMER_HELD_UNTIL};
         return 2;
     }
     number_print_i64(expires, CONSUMER_SKIP_EXPIRES_NS + NS_PER_MS);
@@ -401,32 +427,21 @@ static bool may_start_later(const struct adoption *adoption, struct json_span co
     return !has_fixed_start(&found) || start_ns > recorded_ns;
 }
 
-/* A deletion answers the waiting pull requests with "Consumer Deleted", which ends most clients' loops.
- * So refuse new requests, and let the waiting ones expire. */
-static enum fs_status await_pulls(const struct adoption *adoption)
+/* A deletion answers the waiting pull requests with "Consumer Deleted", which ends most clients' loops. */
+static enum fs_status delete_quietly(const struct adoption *adoption)
 {
-    struct step_ctx *ctx = adoption->ctx;
-    API_REPLY(info);
-    const struct edit edits[] = {{"description", "\"" MARK "\""}, {"max_expires", "1000000"}};
-    enum fs_status status = put(adoption, edits, ARRAY_COUNT(edits));
-    struct wait wait = wait_begin(WAIT_PULLS_EXPIRED);
-    for (bool has_pulls = status == ST_OK; has_pulls;) {
-        has_pulls =
-            query_consumer(ctx, ctx->step->stream, adoption->name, &info) == STEP_CHECK_YES &&
-            json_u64(json_span_buf(&info.body), "num_waiting") > 0 && wait_pause(&wait);
+    if (closes_by_hold(adoption) || (adoption->is_open && !is_push(adoption))) {
+        TRY(pull_drop_and_wait(adoption->ctx, adoption->name, "\"" MARK "\"", adoption->err));
     }
-    return status;
+    return send_request(adoption, JS_CONSUMER_DELETE, NULL);
 }
 
 static enum fs_status recreate_by_sequence(const struct adoption *adoption)
 {
-    if (adoption->is_open && !is_push(adoption)) {
-        TRY(await_pulls(adoption));
-    }
     /* No update can change a deliver policy. If the run dies after the delete, its resume finds the
      * floor in the plan or on the old stream, so it skips nothing. It creates the consumer with the
      * planned config, though, and not with one that an application has declared since. */
-    TRY(send_request(adoption, JS_CONSUMER_DELETE, NULL));
+    TRY(delete_quietly(adoption));
     return put_by_sequence(adoption);
 }
 
@@ -442,10 +457,9 @@ static enum fs_status open_at_floor(const struct adoption *created, bool is_at_s
     if (status == ST_END && !adoption.is_queue) { /* a work queue allows only the policy "all" */
         return recreate_by_sequence(&adoption);
     }
-    if (status == ST_OK || status == ST_END) {
-        return put(&adoption, NULL, 0);
-    }
-    return status;
+    TRY(status == ST_END ? ST_OK : status);
+    TRY(put(&adoption, NULL, 0));
+    return closes_by_hold(&adoption) ? release(&adoption) : ST_OK;
 }
 
 /* Has the consumer had every message? The stream may end in a gap. False if that is unknown. */
@@ -465,7 +479,7 @@ static enum fs_status create(const struct adoption *adoption, bool is_begun)
 {
     /* A consumer that an interrupted run left closed may await acks that nothing will send, so it
      * starts over. A run that dies after the delete finds it missing, and takes this path again. */
-    enum fs_status status = is_begun ? send_request(adoption, JS_CONSUMER_DELETE, NULL) : ST_OK;
+    enum fs_status status = is_begun ? delete_quietly(adoption) : ST_OK;
     bool is_at_end = adoption->is_parked && has_policy(adoption, "new") && has_had_all(adoption);
     TRY(status);
     if (is_at_end) {
@@ -544,6 +558,18 @@ static uint64_t level_of(struct json_span info)
     return json_u64(json_span_text(level), "");
 }
 
+/* Advance a held consumer. One that cannot be reset must deliver its old messages to farshore. */
+static enum fs_status advance_held(const struct adoption *adoption, struct position position)
+{
+    enum fs_status status = has_fixed_start(adoption) ? reset(adoption) : ST_END;
+    if (status != ST_END) {
+        return status;
+    }
+    err_reset(adoption->err);
+    TRY(release(adoption));
+    return skip_old(adoption, position);
+}
+
 /*
  * Open a preset consumer. It is before its floor if it is in memory and came from a tar archive, or
  * if the interim stream's consumer went on. It is past its floor if the messages between are not its own, or if a client
@@ -554,7 +580,9 @@ static enum fs_status open_preset(const struct adoption *adoption, struct json_s
     struct position position = {0};
     enum fs_status status = read_position(adoption, &position);
     if (status == ST_OK && position.delivered < adoption->floor) {
-        status = position.unacked > 0 ? ST_END : skip_old(adoption, position);
+        status = position.unacked > 0     ? ST_END
+                 : consumer_is_held(info) ? advance_held(adoption, position)
+                                          : skip_old(adoption, position);
     } else if (status == ST_OK && position.delivered > adoption->floor) {
         bool is_in_memory = adoption->is_in_memory || json_is_true(adoption->config, "mem_storage");
         if (is_in_memory && level_of(info) < ARCHIVE_LEVEL) {
@@ -597,7 +625,11 @@ static enum fs_status move_open(const struct adoption *planned, struct json_span
     struct adoption adoption = *planned;
     struct position position = position_of(info);
     enum fs_status status = ST_OK;
-    adoption.config = json_get(info, "config");
+    TEXT_BUF(config); /* a consumer that is created again must not inherit the hold */
+    struct json_span found = json_get(info, "config");
+    TRY(edit_object(found.text, found.length, &(struct edit){"pause_until", NULL},
+                    consumer_is_held(info) ? 1 : 0, &config, planned->err));
+    adoption.config = json_span_buf(&config);
     adoption.is_open = true;
     /* The interim stream's consumer may have skipped what this one, at its recorded floor, must get. */
     bool is_floor_unproved = planned->is_listed && (!has_fixed_start(planned) ||
@@ -611,6 +643,9 @@ static enum fs_status move_open(const struct adoption *planned, struct json_span
         status = check_pending(&adoption, info);
     }
     if (status == ST_OK && position.delivered < adoption.floor) {
+        if (consumer_is_held(info) && !has_fixed_start(&adoption)) {
+            TRY(release(planned)); /* its old messages must be fetched */
+        }
         status = advance_open(&adoption, info);
     }
     return status == ST_END ? recreate_by_sequence(&adoption) : status;
@@ -804,7 +839,7 @@ static enum fs_status read_consumer(const struct adoption *adoption, bool may_be
 
 static bool is_in_place(const struct adoption *adoption, struct json_span info)
 {
-    return closure_of(info) == NOT_CLOSED && has_fixed_start(adoption) &&
+    return closure_of(info) == NOT_CLOSED && !consumer_is_held(info) && has_fixed_start(adoption) &&
            !may_start_later(adoption, json_get(info, "config")) &&
            position_of(info).delivered >= adoption->floor;
 }
@@ -842,6 +877,10 @@ static enum fs_status place(struct adoption *adoption, struct api_reply *reply,
          * also runs for a consumer that is in place, so a resume makes up for a missed one. */
         if (status == ST_OK) {
             status = adopt_purge_finished(adoption);
+        }
+        /* A client's declaration removes the mark, but not the hold. */
+        if (status == ST_OK && consumer_is_held(*info)) {
+            status = release(adoption);
         }
         if (is_in_place(adoption, *info)) {
             return status;

@@ -1,16 +1,21 @@
 /*
- * step_end_pulls.c - END_PULLS: let the pull requests of a living origin expire, and read its ack floors.
+ * step_end_pulls.c - END_PULLS: take the pull requests from a living origin, and read its ack floors.
  *
  * Why:   a delete answers each waiting request with "409 Consumer Deleted", which ends most clients'
  *        loops for good.
- * How:   the consumers get a max_expires that refuses every new request. One step does that for each
- *        stream early, so that all requests expire at the same time. A second one precedes the delete.
+ * How:   one step holds the consumers of each stream early, so that their clients finish what they have.
+ *        A second one precedes the delete, and drops the requests (pull_drop.h). A consumer whose
+ *        requests cannot be dropped is closed by the first step, so that all of them expire at the same time.
  * Rules: it gives up on requests that outlast its wait, because a sick origin must not keep the name.
+ *        Requests are dropped after all waits, because a client then pulls again within 30 s.
  * See:   core/plan/promotion/plan_evacuate.c; tests/integration/keep_names/evacuate.py
  */
 #include "step_end_pulls.h"
 
+#include "actions/steps/consumers/pull_drop.h"
+#include "actions/steps/consumers/step_pulls.h"
 #include "actions/steps/step_each.h"
+#include "farshore/base/number.h"
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -19,8 +24,8 @@
 #include "farshore/core/util/stream_ref.h"
 #include "origin_replicas.h"
 
-#define POSITIONS "positions" /* {"floors":{"NAME":SEQ},"unplanned":[ROW]} */
-#define CLOSED_EXPIRES "1000000"
+#define POSITIONS "positions"     /* {"floors":{"NAME":SEQ},"unplanned":[ROW]} */
+#define WORKING_NS (2 * NS_PER_S) /* a client that has acknowledged this recently goes on */
 
 uint64_t step_final_floor(const struct step_ctx *ctx, const char *consumer, uint64_t recorded)
 {
@@ -43,56 +48,130 @@ static bool is_recreated(struct json_span config, char name[STREAM_NAME_BYTES])
            consumer_read_name(config, name, STREAM_NAME_BYTES) && !queue_is_own_consumer(name);
 }
 
-static bool is_closed(struct json_span config)
+static bool is_pulled(struct json_span row)
 {
-    return json_u64(config, "max_expires") == json_u64(json_span_text(CLOSED_EXPIRES), "");
+    char name[STREAM_NAME_BYTES];
+    struct json_span config = json_get(row, "config");
+    return json_has(row, "created") && is_recreated(config, name) &&
+           !json_has(config, "deliver_subject");
 }
 
 /* Does this info show the consumer closed, without a request, and at the ack floor that was listed? */
 static bool is_settled(struct json_span info, struct json_span listed)
 {
-    return is_closed(json_get(info, "config")) && json_u64(info, "num_waiting") == 0 &&
+    return consumer_is_closed(info) && json_u64(info, "num_waiting") == 0 &&
            json_u64(info, "ack_floor.stream_seq") == json_u64(listed, "ack_floor.stream_seq");
 }
 
-/* context counts the consumers that may have a waiting request. The update's reply is the proof,
- * because a pod that keeps declaring its consumer would open it again before each further list. */
+/* One pass over the consumers. */
+struct pass {
+    atomic_size_t busy;             /* the consumers that need another pass */
+    struct pull_listener *listener; /* may be NULL */
+};
+
+/* The update's reply is the proof, because a pod that keeps declaring its consumer would open it again
+ * before each further list. */
 static enum fs_status close_consumer(struct step_ctx *ctx, struct json_span row, void *context,
                                      struct err *err)
 {
-    char name[STREAM_NAME_BYTES];
-    struct json_span config = json_get(row, "config");
-    bool is_silent = !json_has(row, "created");
-    bool is_pulled =
-        !is_silent && is_recreated(config, name) && !json_has(config, "deliver_subject");
-    atomic_size_t *busy = context;
-    if (!is_pulled || is_closed(config)) {
-        bool is_busy =
-            is_silent ? origin_is_planned(ctx, "is_drained") : is_pulled && !is_settled(row, row);
-        *busy += is_busy ? 1 : 0;
+    struct pass *pass = context;
+    if (!is_pulled(row) || consumer_is_closed(row)) {
+        bool is_busy = !json_has(row, "created") ? origin_is_planned(ctx, "is_drained")
+                                                 : is_pulled(row) && !is_settled(row, row);
+        pass->busy += is_busy ? 1 : 0;
         return ST_OK;
     }
     API_REPLY(reply);
-    TEXT_BUF(body);
-    struct json_out out = json_out_object(&body);
-    json_text(&out, "stream_name", ctx->step->stream);
-    json_text(&out, "action", "update");
-    enum fs_status status =
-        edit_object(config.text, config.length, &(struct edit){"max_expires", CLOSED_EXPIRES}, 1,
-                    json_out_key(&out, "config"), err);
-    json_close(&out, '}');
-    if (status == ST_OK) {
-        const char *subject = JS_SUBJECT(consumer_create_prefix(config), ctx->step->stream, name);
-        status = step_change(ctx, subject, body.text, &reply, err);
-    }
-    *busy += is_settled(json_span_buf(&reply.body), row) ? 0 : 1;
-    return status;
+    TRY(pull_drop(ctx, pass->listener, row, NULL, &reply, err));
+    pass->busy += is_settled(json_span_buf(&reply.body), row) ? 0 : 1;
+    return ST_OK;
 }
 
-/* List the consumers, and close those that are open. ST_AGAIN if a request may still be waiting. */
-static enum fs_status close_all(struct step_ctx *ctx, struct strbuf *list, struct err *err)
+/* ---- holding ---- */
+
+/* An ack that is sent while the leader changes is lost, and its message would come again. */
+static bool awaits_acks(struct json_span row)
 {
-    atomic_size_t busy = 0;
+    int64_t now_ns = 0, acked_ns = 0, delivered_ns = 0;
+    (void)json_get_time(row, "ts", &now_ns);
+    (void)json_get_time(row, "ack_floor.last_active", &acked_ns);
+    (void)json_get_time(row, "delivered.last_active", &delivered_ns);
+    return json_u64(row, "num_ack_pending") > 0 &&
+           (json_u64(row, "num_waiting") > 0 || now_ns - acked_ns < WORKING_NS ||
+            now_ns - delivered_ns < WORKING_NS);
+}
+
+/* Give a consumer with one replica as many as its stream has. The move record has its own number, but
+ * only of the consumers that the plan knew. */
+static enum fs_status add_followers(struct step_ctx *ctx, struct json_span row, bool *is_added,
+                                    struct err *err)
+{
+    char name[STREAM_NAME_BYTES], replicas[NUMBER_TEXT_BYTES];
+    uint64_t count = json_u64(step_planned(ctx, PLAN_ORIGIN), "replicas");
+    API_REPLY(reply);
+    *is_added = false;
+    if (count < 2 || json_u64(row, "config.num_replicas") > 1 ||
+        !is_recreated(json_get(row, "config"), name) ||
+        !json_lists_text(step_planned(ctx, PLAN_RECORDED), "", name)) {
+        return ST_OK;
+    }
+    number_print_u64(replicas, count);
+    TRY(consumer_update(ctx, row, &(struct edit){"num_replicas", replicas}, 1, &reply, err));
+    *is_added = reply.outcome == OUTCOME_OK;
+    return ST_OK;
+}
+
+/* Hold a consumer whose requests can be dropped later, and close any other. */
+static enum fs_status hold_consumer(struct step_ctx *ctx, struct json_span row, void *context,
+                                    struct err *err)
+{
+    struct pass *pass = context;
+    bool can_drop =
+        is_pulled(row) && !consumer_is_closed(row) && origin_is_planned(ctx, "is_drained");
+    if (can_drop && !json_has(row, "cluster.replicas") && !consumer_is_held(row)) {
+        TRY(add_followers(ctx, row, &can_drop, err));
+    }
+    if (can_drop) {
+        TRY(consumer_hold(ctx, row, &can_drop, err));
+    }
+    if (!can_drop) {
+        return close_consumer(ctx, row, pass, err);
+    }
+    bool lacks_follower = json_u64(row, "num_waiting") > 0 && !consumer_has_follower(row);
+    pass->busy += !json_is_true(row, "paused") || awaits_acks(row) || lacks_follower ? 1 : 0;
+    return ST_OK;
+}
+
+/* ---- passes ---- */
+
+/* Does any pull consumer of the list pass the test? NULL passes all. */
+static bool has_pulled(struct json_span list, bool (*test)(struct json_span row))
+{
+    for (struct json_list rows = json_list(list, ""); json_list_object(&rows);) {
+        if (is_pulled(rows.item) && (test == NULL || test(rows.item))) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool is_paused(struct json_span row)
+{
+    return json_is_true(row, "paused");
+}
+
+static bool can_drop_pulls(struct json_span row)
+{
+    return !consumer_is_closed(row) && json_u64(row, "num_waiting") > 0 &&
+           consumer_has_follower(row);
+}
+
+/* List the consumers, and do the work for each. ST_AGAIN if one of them needs another pass. */
+static enum fs_status pass_over(struct step_ctx *ctx, typeof(close_consumer) *work,
+                                struct pull_listener *listener, struct strbuf *list,
+                                struct err *err)
+{
+    struct pass pass = {.listener = listener};
     bool is_named = false;
     strbuf_reset(list);
     if (api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, list, &is_named, NULL) !=
@@ -100,9 +179,40 @@ static enum fs_status close_all(struct step_ctx *ctx, struct strbuf *list, struc
         strbuf_reset(list);
         return ST_AGAIN;
     }
-    const struct step_rows rows = {json_span_buf(list), close_consumer, &busy, false};
+    const struct step_rows rows = {json_span_buf(list), work, &pass, false};
     TRY(step_each_row(ctx, &rows, err));
-    return busy > 0 ? ST_AGAIN : ST_OK;
+    return pass.busy > 0 ? ST_AGAIN : ST_OK;
+}
+
+/* ST_AGAIN if a request may still be waiting. `list` receives the last list of the consumers. */
+static enum fs_status end_pulls(struct step_ctx *ctx, struct strbuf *list, struct err *err)
+{
+    struct wait wait = step_wait(ctx, WAIT_PULLS_EXPIRED);
+    enum fs_status status = pass_over(ctx, hold_consumer, NULL, list, err);
+    if (has_pulled(json_span_buf(list), NULL)) {
+        step_await_pull_listener(ctx);
+    }
+    if (status == ST_AGAIN) {
+        step_show_status(ctx, "waiting up to 35 s for the pull requests and acks of %.200s",
+                         ctx->step->stream);
+    }
+    while (status == ST_AGAIN && wait_pause(&wait)) {
+        status = pass_over(ctx, hold_consumer, NULL, list, err);
+    }
+    /* Each consumer that is not held has had its wait, and the last pass is the proof. */
+    if ((status != ST_OK && status != ST_AGAIN) || step_is_stopping(ctx) ||
+        !has_pulled(json_span_buf(list), is_paused)) {
+        return status;
+    }
+    AUTO(pull_listener_close_at) struct pull_listener *listener =
+        has_pulled(json_span_buf(list), can_drop_pulls)
+            ? pull_listener_open(ctx->api, ctx->step->region, ctx->step->stream)
+            : NULL;
+    wait_restart(&wait);
+    do {
+        status = pass_over(ctx, close_consumer, listener, list, err);
+    } while (status == ST_AGAIN && wait_pause(&wait));
+    return status;
 }
 
 /* ---- ack floors ---- */
@@ -125,10 +235,17 @@ static uint64_t floor_of(const struct step_ctx *ctx, struct json_span row)
 static void put_unplanned(struct json_span row, const char *name, struct json_out *out)
 {
     struct json_span config = json_get(row, "config");
+    struct edit edits[2];
+    size_t count = 0;
+    if (consumer_is_closed(row)) {
+        edits[count++] = (struct edit){"max_expires", NULL};
+    }
+    if (consumer_is_held(row)) {
+        edits[count++] = (struct edit){"pause_until", NULL};
+    }
     json_open(out, NULL, '{');
     json_text(out, "name", name);
-    (void)edit_object(config.text, config.length, &(struct edit){"max_expires", NULL},
-                      is_closed(config) ? 1 : 0, json_out_key(out, "config"), NULL);
+    (void)edit_object(config.text, config.length, edits, count, json_out_key(out, "config"), NULL);
     json_close(out, '}');
 }
 
@@ -176,16 +293,9 @@ static enum fs_status execute_end_pulls(struct step_ctx *ctx, struct api_reply *
     if (!origin_is_planned(ctx, "is_drained") && !may_have_leaders(ctx)) {
         return step_done(reply, "no consumer has a leader, so no pull request is waiting");
     }
-    struct wait wait = step_wait(ctx, WAIT_PULLS_EXPIRED);
     TEXT_BUF(list);
-    enum fs_status status = close_all(ctx, &list, err);
-    if (status == ST_AGAIN && waits) {
-        step_show_status(ctx, "waiting up to 35 s for the pull requests of %.200s to expire",
-                         ctx->step->stream);
-    }
-    while (status == ST_AGAIN && waits && wait_pause(&wait)) {
-        status = close_all(ctx, &list, err);
-    }
+    enum fs_status status =
+        waits ? end_pulls(ctx, &list, err) : pass_over(ctx, hold_consumer, NULL, &list, err);
     bool has_pulls = status == ST_AGAIN;
     status = has_pulls ? ST_OK : status;
     TRY(status);
@@ -196,7 +306,7 @@ static enum fs_status execute_end_pulls(struct step_ctx *ctx, struct api_reply *
         TRY(keep_positions(ctx, json_span_buf(&list), err));
     }
     return step_done(reply, "%s",
-                     !waits      ? "the consumers refuse new pull requests"
+                     !waits      ? "the pull consumers deliver no more messages"
                      : has_pulls ? "WARN: a pull request may still be waiting; restart its client "
                                    "if that stops receiving messages"
                                  : "no pull request is waiting");

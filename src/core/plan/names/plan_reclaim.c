@@ -520,6 +520,9 @@ static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, 
     if (presets != NULL) {
         step_add_json(plan, step, PLAN_PRESETS, presets);
         step_add_bool(plan, step, PLAN_SERVES, serves);
+        /* Consumers that do not serve are then held, unless their copy is going to be deleted. */
+        step_add_flag(plan, step, PLAN_CAN_RESET,
+                      !serves && stream->recipe == RECIPE_IN_PLACE && plan_survivors_have(ctx, 14));
     }
     add_size(ctx, stream, step);
     if (plan_recorded(stream, "first_seq") > 0) {

@@ -264,8 +264,8 @@ void plan_add_quiesce(struct plan_ctx *ctx, const struct plan_stream *stream)
     plan_put_origin_servers(ctx, stream, step);
 }
 
-/* CONSUMER.CREATE that makes the origin's consumers refuse pull requests. With PLAN_AWAITS_PULLS, it
- * waits until none is left, and journals the ack floors. */
+/* CONSUMER.PAUSE or CONSUMER.CREATE that stops the origin's pull consumers. With PLAN_AWAITS_PULLS, it
+ * drops their requests or waits until none is left, and journals the ack floors. */
 DEFINE_STEP_KIND(end_pulls, STEP_SENDS, STEP_CHANGES_META, STEP_REVERSIBLE,
                  .traits = STEP_KEEPS_NAMES | STEP_NEEDS_RECORD);
 
@@ -276,12 +276,12 @@ void plan_add_pull_end(struct plan_ctx *ctx, const struct plan_stream *stream, b
         return;
     }
     struct plan_step *step =
-        waits ? STEP_OF(ctx, stream, DO_END_PULLS, "await-pulls", "let the pull requests of ",
-                        stream->origin, " expire, and read the ack floors of its consumers")
-              : STEP_OF(ctx, stream, DO_END_PULLS, "close-pulls", "make the consumers of ",
-                        stream->origin, " refuse new pull requests");
+        waits ? STEP_OF(ctx, stream, DO_END_PULLS, "await-pulls", "end the pull requests of ",
+                        stream->origin, ", and read the ack floors of its consumers")
+              : STEP_OF(ctx, stream, DO_END_PULLS, "close-pulls", "stop the pull consumers of ",
+                        stream->origin);
     step->stream = stream->origin;
-    step->undo = "restore the max_expires of the consumers";
+    step->undo = "resume the consumers, and restore their max_expires";
     struct plan_array names = plan_array(plan);
     for (struct json_list rows = json_list(json_span_text(stream->record), "consumers");
          json_list_object(&rows);) {

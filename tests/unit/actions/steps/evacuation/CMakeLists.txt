@@ -1,1 +1,3 @@
-fs_test(step_end_pulls WRAP origin_query_replicas api_list_consumers api_change journal_value nanosleep clock_mono_ns)
+fs_test(step_end_pulls WRAP origin_query_replicas api_list_consumers api_change journal_value nanosleep clock_mono_ns
+    api_read step_await_pull_listener
+    pull_listener_open pull_listener_close pull_listener_count pull_listener_send_empty)

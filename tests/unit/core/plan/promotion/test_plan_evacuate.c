@@ -250,6 +250,20 @@ static void the_plan_after_a_stalled_drain_states_only_that_loss(void **state)
     assert_int_equal(plan->streams[1].loss.high, 0);
 }
 
+static void the_plan_names_the_pull_consumers_whose_requests_cannot_be_dropped(void **state)
+{
+    (void)state;
+    make(VERB_EVACUATE);
+    expect("G77", GUARD_GO, "js_PullSubscribeAsync");
+    assert_null(strstr(finding("G77")->text, "agents"));
+    plan_world_config("AGENTESE", "rg1-n1", NULL, "agentese.>",
+                      "{\"name\":\"AGENTESE\",\"subjects\":[\"agentese.>\"],\"num_replicas\":1}");
+    make(VERB_EVACUATE);
+    expect("G77", GUARD_GO, "AGENTESE has one replica");
+    expect("G77", GUARD_GO, "agents");
+    assert_true(finding("G77")->is_note);
+}
+
 static void a_working_origin_whose_mirror_has_stalled_is_a_stop_with_its_loss(void **state)
 {
     (void)state;
@@ -384,6 +398,7 @@ int main(void)
         TEST(the_plan_after_a_stalled_drain_states_only_that_loss),
         TEST(a_working_origin_whose_mirror_has_stalled_is_a_stop_with_its_loss),
         TEST(the_loss_of_a_silent_quorum_grows_while_its_region_responds),
+        TEST(the_plan_names_the_pull_consumers_whose_requests_cannot_be_dropped),
         TEST(a_stream_without_a_mirror_stays_and_is_no_loss),
         TEST(a_small_queue_without_a_quorum_is_created_empty_after_the_hold),
         TEST(another_stream_without_a_quorum_is_created_empty_on_request),
