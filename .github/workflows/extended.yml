@@ -57,6 +57,12 @@ jobs:
         with:
           node-version: 26
           package-manager-cache: false
+      # Neither Debian 12 nor conda-forge has Rust 1.100.
+      - name: Install Rust
+        run: |
+          apt-get install -y --no-install-recommends curl
+          curl --proto '=https' --tlsv1.2 -fsS https://sh.rustup.rs | sh -s -- -y --no-modify-path --profile minimal --default-toolchain 1.100
+          echo "$HOME/.cargo/bin" >>"$GITHUB_PATH"
       - run: scripts/test --extended --part "$PART"
         env:
           PART: ${{ matrix.part }}

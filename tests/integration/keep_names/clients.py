@@ -1,10 +1,10 @@
 #!/usr/bin/env python3
-"""Applications in nats.go, nats.py and nats.js through a failover that keeps names, and the failback, never restarted.
+"""Applications in five client libraries through a failover that keeps names, and the failback, never restarted.
 
 Usage: clients.py FARSHORE [SECONDS]
 
-Each library runs twice: connected to the region that dies, and to the standby. SECONDS is how long the outage lasts before
-the failover begins. The test prints each library's times.
+Each library runs twice: connected to the region that dies, and to the standby. nats-core takes only one URL, so it has only the
+standby's. SECONDS is how long the outage lasts before the failover begins. The test prints each library's times.
 """
 import itertools
 import os
@@ -21,6 +21,7 @@ from servers import server_version
 
 HERE = pathlib.Path(__file__).resolve().parent
 PUBLISHER, WRITER, WATCHER = "publish:orders.new", "kv:PREFS", "watch:PREFS"
+ONLY_PULL = ("rust", "core")  # these have a publisher and a pull consumer
 PATIENCE_S = 180  # a watcher of nats.js takes up to 90 s
 
 
@@ -31,7 +32,7 @@ def find_libraries():
         folder = subprocess.run([HERE.parents[2] / "scripts" / "clients", "--cached"], stdout=subprocess.PIPE, text=True,
                                 check=False).stdout.strip()
     if not folder:
-        print("skip: nats.py and nats.js are not installed; scripts/clients installs them")
+        print("skip: the client libraries are not installed; scripts/clients installs them")
         sys.exit(77)
     return folder
 
@@ -43,8 +44,9 @@ def find_ended(apps):
 def start(site, language, command, regions):
     tag = f"{language}-{regions[0]}"
     tuned = {"go": [f"consume-5s:ORDERS:tuned-{tag}"], "js": [f"consume-5s:ORDERS:tuned-{tag}", "ordered-5s:ORDERS"]}
-    clients = [PUBLISHER, f"push:ORDERS:push-{tag}", f"consume:ORDERS:pull-{tag}", "ordered:ORDERS", WRITER, WATCHER, "object:FILES",
-               *tuned.get(language, ())]
+    clients = [PUBLISHER, f"consume:ORDERS:pull-{tag}", *tuned.get(language, ())]
+    if language not in ONLY_PULL:
+        clients += [f"push:ORDERS:push-{tag}", "ordered:ORDERS", WRITER, WATCHER, "object:FILES"]
     apps = Apps(site, tag, clients, command, regions)
     site.children.append(apps.process)
     retry(f"the start of {tag}", lambda: apps.process.poll() is not None or find_ended(apps) or all(read_successes(apps).values()))
@@ -57,7 +59,9 @@ def list_commands(site, libraries):
     # Python is isolated (-I), because the tests' module nkeys would hide the one of nats.py.
     return {"go": [site.apps_path, "-in-order"],
             "py": [f"{libraries}/bin/python", "-IB", HERE / "apps" / "apps.py"],
-            "js": ["env", f"NODE_PATH={libraries}/node_modules", "node", HERE / "apps" / "apps.cjs"]}
+            "js": ["env", f"NODE_PATH={libraries}/node_modules", "node", HERE / "apps" / "apps.cjs"],
+            "rust": [f"{libraries}/bin/rust-apps"],
+            "core": [f"{libraries}/core/bin/python", "-IB", HERE / "apps" / "apps_core.py"]}
 
 
 def start_all(site, libraries):
@@ -65,7 +69,8 @@ def start_all(site, libraries):
     commands = list_commands(site, libraries)
     started = {}
     for language, regions in itertools.product(commands, itertools.permutations(("east", "west"))):
-        started[f"{language}-{regions[0]}"] = start(site, language, commands[language], regions)
+        if (language, regions[0]) != ("core", "east"):
+            started[f"{language}-{regions[0]}"] = start(site, language, commands[language], regions)
     return started
 
 
@@ -111,7 +116,7 @@ def finish(site, all_apps, verb, began, retry_on):
         for client, times in successes.items():
             pause = max(end - start for start, end in itertools.pairwise(times.values()) if end > began)
             cells.append(f"{client.partition(':')[0]} {max(0, find_recovery(successes, client, done) - done):.0f} ({pause:.0f})")
-        print(f"    {tag:8}", ", ".join(cells), flush=True)
+        print(f"    {tag:9}", ", ".join(cells), flush=True)
 
 
 def audit(all_apps, lost):

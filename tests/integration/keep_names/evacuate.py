@@ -8,7 +8,7 @@ planned_again With two dead servers, a run is killed at six steps, and a new mac
 returning     Two dead servers return between a promotion and the delete.
 unmirrored    With two dead servers, a small work queue and a named stream are created empty, and the gates save their messages.
 dying*        The sick region dies after a promotion or a delete, and a failover finishes. No finished job runs again.
-clients_*     Applications in nats.go, nats.py and nats.js, connected to either region, are never restarted.
+clients_*     Applications in the libraries of clients.py, connected to either region, are never restarted.
 
 Usage: evacuate.py FARSHORE STOP_AT
 """
