@@ -71,10 +71,11 @@ static bool copy_name(char out[PULL_NAME_BYTES], const char *name, size_t length
     return true;
 }
 
+/* Libraries say "no group" by leaving it out, with "" or with null. */
 static bool read_group(struct json_span from, struct pull *out)
 {
     out->group[0] = '\0';
-    return !json_has(from, "group") || json_is_text(from, "group", "") ||
+    return json_type(from, "group") != JSON_STRING || json_is_text(from, "group", "") ||
            (out->lacks_heartbeat && json_get_text(from, "group", out->group, sizeof(out->group)));
 }
 

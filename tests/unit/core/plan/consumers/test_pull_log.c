@@ -52,6 +52,8 @@ static void only_a_waiting_request_with_a_clients_inbox_is_stored(void **state)
     assert_string_equal(pull.stream, "ORDERS");
     assert_string_equal(pull.consumer, "worker");
     assert_true(accepts("_INBOX_shop.a", REQUEST));
+    assert_true(accepts("_INBOX.a", "{\"batch\":1,\"expires\":30000000000,\"group\":null,"
+                                    "\"idle_heartbeat\":15000000000}"));
     assert_false(accepts(NULL, REQUEST));
     assert_false(accepts("orders.new", REQUEST));
     assert_false(accepts("_INBOX.>", REQUEST));
