@@ -229,6 +229,19 @@ bool tail_record_read_any(struct json_span mirror_config, struct tail_record *ou
     return is_late;
 }
 
+static void put_replicas(const struct tail_record *record, struct json_out *json)
+{
+    json_uint(json, "replicas", record->replicas);
+    json_open(json, "read", '[');
+    for (size_t i = 0; i < record->read_count; i++) {
+        json_open(json, NULL, '{');
+        json_uint(json, "id", record->read[i].id);
+        json_uint(json, "server", record->read[i].server);
+        json_close(json, '}');
+    }
+    json_close(json, ']');
+}
+
 void tail_record_put(const struct tail_record *record, struct strbuf *out)
 {
     struct json_out json = json_out_object(out);
@@ -281,15 +294,7 @@ void tail_record_put(const struct tail_record *record, struct strbuf *out)
         tail_gaps_put(&record->gaps, &json);
     }
     if (record->replicas > 0) {
-        json_uint(&json, "replicas", record->replicas);
-        json_open(&json, "read", '[');
-        for (size_t i = 0; i < record->read_count; i++) {
-            json_open(&json, NULL, '{');
-            json_uint(&json, "id", record->read[i].id);
-            json_uint(&json, "server", record->read[i].server);
-            json_close(&json, '}');
-        }
-        json_close(&json, ']');
+        put_replicas(record, &json);
     }
     json_close(&json, '}');
 }

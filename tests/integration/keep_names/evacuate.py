@@ -6,6 +6,7 @@ stalled_drain A mirror stops copying just before the fence. The run lifts that f
 way_home      After a drain, NEXT offers the failback, which needs no reconcile and deletes the watchers' folders.
 planned_again With two dead servers, a run is killed at six steps, and a new machine makes a new plan each time.
 returning     Two dead servers return between a promotion and the delete.
+revived       They return before the fence instead, and the origin works again. Its consumer does not repeat that time.
 unmirrored    With two dead servers, a small work queue and a named stream are created empty, and the gates save their messages.
 dying*        The sick region dies after a promotion or a delete, and a failover finishes. No finished job runs again.
 clients_*     Applications in the libraries of clients.py, connected to either region, are never restarted.
@@ -13,6 +14,7 @@ clients_*     Applications in the libraries of clients.py, connected to either r
 Usage: evacuate.py FARSHORE STOP_AT
 """
 import collections
+import functools
 import glob
 import json
 import os
@@ -184,6 +186,25 @@ def returning(*programs):
         site.check_nothing_lost()
 
 
+def revived(*programs):
+    with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
+        site.start_load()
+        site.lose_two()
+        hold = Hold(site, "fence.ORDERS", "intent")
+        command = site.machine().begin("evacuate", waive=[*WAIVE, "G25"], retry_on=SICK, hold=hold)
+        start_after_gates(site, DEAD)
+        site.check_working()
+        delivered = functools.partial(site.all_apps[0].ids, "consume:ORDERS:worker")
+        before = len(delivered())
+        retry("more work", lambda: site.pause(1) or len(delivered()) > before + 40)
+        hold.release()
+        check("the run is DONE", command.wait().code == DONE, command.text)
+        site.check_evacuated()
+        site.check_nothing_lost()
+        twice = [text for text, count in collections.Counter(delivered()[before:]).items() if count > 1]
+        check("only the last moment's messages came again", len(twice) < 10, twice)
+
+
 def unmirrored(*programs):
     waive = [*WAIVE, "G4", "G25"]  # NOTES stays down at first, and only followers report the ack floors
     with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
@@ -308,7 +329,7 @@ def clients_two_dead(*programs):
 
 
 if __name__ == "__main__":
-    chosen = parts.select([killed, stalled_drain, way_home, planned_again, returning, unmirrored, dying, dying_erased, dying_jobs,
+    chosen = parts.select([killed, stalled_drain, way_home, planned_again, returning, revived, unmirrored, dying, dying_erased, dying_jobs,
                            clients_drained, clients_two_dead])
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")

@@ -23,6 +23,7 @@
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/stream_ref.h"
 #include "origin_replicas.h"
+#include "step_quiesce.h"
 
 #define POSITIONS "positions"     /* {"floors":{"NAME":SEQ},"unplanned":[ROW]} */
 #define WORKING_NS (2 * NS_PER_S) /* a client that has acknowledged this recently goes on */
@@ -224,7 +225,9 @@ static uint64_t floor_of(const struct step_ctx *ctx, struct json_span row)
     const char *drained = step_value(ctx, STEP_DRAINED);
     uint64_t copied = drained != NULL ? json_u64(json_span_text(drained), PLAN_SUCCESSOR_SEQ)
                                       : step_planned_u64(ctx, PLAN_SUCCESSOR_SEQ);
+    uint64_t revived = json_u64(json_span_text(step_value(ctx, STEP_REVIVED)), "");
     uint64_t done = 0;
+    copied = revived > copied ? revived : copied;
     if ((step_has_planned(ctx, PLAN_IS_QUEUE) && json_u64(row, "config.max_deliver") > 0) ||
         !step_read_done(row, &done)) {
         return 0;

@@ -13,6 +13,7 @@
 
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
+#include "farshore/base/number.h"
 #include "farshore/core/health/view_subjects.h"
 #include "origin_replicas.h"
 
@@ -92,6 +93,22 @@ static enum step_check query_filled(struct step_ctx *ctx)
                : STEP_CHECK_NO_RESPONSE;
 }
 
+/* An origin that has regained its quorum since the plan has fed its mirror, and its consumers have gone on. */
+static enum step_check keep_revived(struct step_ctx *ctx)
+{
+    API_REPLY(reply);
+    struct err err = {0};
+    char last[NUMBER_TEXT_BYTES];
+    if (step_query_expected(ctx, &reply) != STEP_CHECK_YES) {
+        return STEP_CHECK_NO_RESPONSE;
+    }
+    const struct stream_info mirror = step_info_of(&reply);
+    number_print_u64(last, mirror.state.last_seq);
+    return !mirror.config.is_mirror || step_keep(ctx, STEP_REVIVED, last, &err) == ST_OK
+               ? STEP_CHECK_YES
+               : step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
+}
+
 static enum step_check check_quiet(struct step_ctx *ctx)
 {
     struct step_quiesce *state = ctx->state;
@@ -116,6 +133,9 @@ static enum step_check check_quiet(struct step_ctx *ctx)
     }
     if (replicas->may_be_cut_off && check_dead(ctx) != STEP_CHECK_YES) {
         return STEP_CHECK_NO_RESPONSE;
+    }
+    if (replicas->has_leader && ctx->step->expect != NULL) {
+        TRY_CHECK(keep_revived(ctx));
     }
     return step_report(ctx, STEP_CHECK_YES,
                        "%zu replica%s the fence, and no other one leads the stream",
