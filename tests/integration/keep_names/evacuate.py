@@ -6,6 +6,7 @@ stalled_drain A mirror stops copying just before the fence. The run lifts that f
 way_home      After a drain, NEXT offers the failback, which needs no reconcile and deletes the watchers' folders.
 planned_again With two dead servers, a run is killed at six steps, and a new machine makes a new plan each time.
 returning     Two dead servers return between a promotion and the delete.
+returning_late They return just before the delete, so that the consumer gets pull requests again.
 revived       They return before the fence instead, and the origin works again. Its consumer does not repeat that time.
 unmirrored    With two dead servers, a small work queue and a named stream are created empty, and the gates save their messages.
 dying*        The sick region dies after a promotion or a delete, and a failover finishes. No finished job runs again.
@@ -186,6 +187,22 @@ def returning(*programs):
         site.check_nothing_lost()
 
 
+def returning_late(*programs):
+    with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
+        site.start_load()
+        site.lose_two()
+        retry("a consumer without a leader", lambda: "num_waiting" not in site.request("$JS.API.CONSUMER.INFO.ORDERS.worker"))
+        hold = Hold(site, "await-pulls.ORDERS")
+        command = site.machine().begin("evacuate", waive=[*WAIVE, "G25"], retry_on=SICK, hold=hold)
+        start_after_gates(site, DEAD)
+        retry("a pull request", lambda: site.request("$JS.API.CONSUMER.INFO.ORDERS.worker").get("num_waiting"), 90)
+        hold.release()
+        check("the run is DONE", command.wait().code == DONE, command.text)
+        site.check_evacuated()
+        site.recover()
+        site.check_nothing_lost()
+
+
 def revived(*programs):
     with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
         site.start_load()
@@ -197,9 +214,12 @@ def revived(*programs):
         delivered = functools.partial(site.all_apps[0].ids, "consume:ORDERS:worker")
         before = len(delivered())
         retry("more work", lambda: site.pause(1) or len(delivered()) > before + 40)
+        site.ask("STREAM.LEADER.STEPDOWN.ORDERS_MIRROR")  # or it would wait out its back-off
+        site.wait_until_mirrored()
         hold.release()
         check("the run is DONE", command.wait().code == DONE, command.text)
         site.check_evacuated()
+        site.recover()
         site.check_nothing_lost()
         twice = [text for text, count in collections.Counter(delivered()[before:]).items() if count > 1]
         check("only the last moment's messages came again", len(twice) < 10, twice)
@@ -329,7 +349,7 @@ def clients_two_dead(*programs):
 
 
 if __name__ == "__main__":
-    chosen = parts.select([killed, stalled_drain, way_home, planned_again, returning, revived, unmirrored, dying, dying_erased, dying_jobs,
+    chosen = parts.select([killed, stalled_drain, way_home, planned_again, returning, returning_late, revived, unmirrored, dying, dying_erased, dying_jobs,
                            clients_drained, clients_two_dead])
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")

@@ -68,6 +68,7 @@ static bool is_settled(struct json_span info, struct json_span listed)
 struct pass {
     atomic_size_t busy;             /* the consumers that need another pass */
     struct pull_listener *listener; /* may be NULL */
+    bool has_quorum;                /* of the origin, so each consumer has a leader, or soon will */
 };
 
 /* The update's reply is the proof, because a pod that keeps declaring its consumer would open it again
@@ -77,8 +78,8 @@ static enum fs_status close_consumer(struct step_ctx *ctx, struct json_span row,
 {
     struct pass *pass = context;
     if (!is_pulled(row) || consumer_is_closed(row)) {
-        bool is_busy = !json_has(row, "created") ? origin_is_planned(ctx, "is_drained")
-                                                 : is_pulled(row) && !is_settled(row, row);
+        bool is_busy =
+            !json_has(row, "created") ? pass->has_quorum : is_pulled(row) && !is_settled(row, row);
         pass->busy += is_busy ? 1 : 0;
         return ST_OK;
     }
@@ -127,8 +128,7 @@ static enum fs_status hold_consumer(struct step_ctx *ctx, struct json_span row, 
                                     struct err *err)
 {
     struct pass *pass = context;
-    bool can_drop =
-        is_pulled(row) && !consumer_is_closed(row) && origin_is_planned(ctx, "is_drained");
+    bool can_drop = is_pulled(row) && !consumer_is_closed(row) && pass->has_quorum;
     if (can_drop && !json_has(row, "cluster.replicas") && !consumer_is_held(row)) {
         TRY(add_followers(ctx, row, &can_drop, err));
     }
@@ -169,10 +169,10 @@ static bool can_drop_pulls(struct json_span row)
 
 /* List the consumers, and do the work for each. ST_AGAIN if one of them needs another pass. */
 static enum fs_status pass_over(struct step_ctx *ctx, typeof(close_consumer) *work,
-                                struct pull_listener *listener, struct strbuf *list,
-                                struct err *err)
+                                struct pull_listener *listener, bool has_quorum,
+                                struct strbuf *list, struct err *err)
 {
-    struct pass pass = {.listener = listener};
+    struct pass pass = {.listener = listener, .has_quorum = has_quorum};
     bool is_named = false;
     strbuf_reset(list);
     if (api_list_consumers(ctx->api, ctx->step->region, ctx->step->stream, list, &is_named, NULL) !=
@@ -186,10 +186,11 @@ static enum fs_status pass_over(struct step_ctx *ctx, typeof(close_consumer) *wo
 }
 
 /* ST_AGAIN if a request may still be waiting. `list` receives the last list of the consumers. */
-static enum fs_status end_pulls(struct step_ctx *ctx, struct strbuf *list, struct err *err)
+static enum fs_status end_pulls(struct step_ctx *ctx, bool has_quorum, struct strbuf *list,
+                                struct err *err)
 {
     struct wait wait = step_wait(ctx, WAIT_PULLS_EXPIRED);
-    enum fs_status status = pass_over(ctx, hold_consumer, NULL, list, err);
+    enum fs_status status = pass_over(ctx, hold_consumer, NULL, has_quorum, list, err);
     if (has_pulled(json_span_buf(list), NULL)) {
         step_await_pull_listener(ctx);
     }
@@ -198,7 +199,7 @@ static enum fs_status end_pulls(struct step_ctx *ctx, struct strbuf *list, struc
                          ctx->step->stream);
     }
     while (status == ST_AGAIN && wait_pause(&wait)) {
-        status = pass_over(ctx, hold_consumer, NULL, list, err);
+        status = pass_over(ctx, hold_consumer, NULL, has_quorum, list, err);
     }
     /* Each consumer that is not held has had its wait, and the last pass is the proof. */
     if ((status != ST_OK && status != ST_AGAIN) || step_is_stopping(ctx) ||
@@ -211,9 +212,16 @@ static enum fs_status end_pulls(struct step_ctx *ctx, struct strbuf *list, struc
             : NULL;
     wait_restart(&wait);
     do {
-        status = pass_over(ctx, close_consumer, listener, list, err);
+        status = pass_over(ctx, close_consumer, listener, has_quorum, list, err);
     } while (status == ST_AGAIN && wait_pause(&wait));
     return status;
+}
+
+enum fs_status step_end_late_pulls(struct step_ctx *ctx, struct err *err)
+{
+    TEXT_BUF(list);
+    enum fs_status status = end_pulls(ctx, true, &list, err);
+    return status == ST_AGAIN ? ST_OK : status;
 }
 
 /* ---- ack floors ---- */
@@ -283,22 +291,25 @@ static enum fs_status keep_positions(struct step_ctx *ctx, struct json_span list
  * A consumer has its own leader, which may outlast the stream's: with one replica, or until it notices
  * the loss of its quorum. So any server with a replica may have waiting requests.
  */
-static bool may_have_leaders(struct step_ctx *ctx)
+static bool may_have_leaders(struct step_ctx *ctx, bool *has_quorum)
 {
     struct origin_replicas replicas = {0};
-    return origin_query_replicas(ctx, &replicas) != STEP_CHECK_YES || replicas.holding.count > 0;
+    bool is_known = origin_query_replicas(ctx, &replicas) == STEP_CHECK_YES;
+    *has_quorum = replicas.is_quorum;
+    return !is_known || replicas.holding.count > 0;
 }
 
 static enum fs_status execute_end_pulls(struct step_ctx *ctx, struct api_reply *reply,
                                         struct err *err)
 {
     bool waits = step_has_planned(ctx, PLAN_AWAITS_PULLS);
-    if (!origin_is_planned(ctx, "is_drained") && !may_have_leaders(ctx)) {
+    bool has_quorum = origin_is_planned(ctx, "is_drained");
+    if (!has_quorum && !may_have_leaders(ctx, &has_quorum)) {
         return step_done(reply, "no consumer has a leader, so no pull request is waiting");
     }
     TEXT_BUF(list);
-    enum fs_status status =
-        waits ? end_pulls(ctx, &list, err) : pass_over(ctx, hold_consumer, NULL, &list, err);
+    enum fs_status status = waits ? end_pulls(ctx, has_quorum, &list, err)
+                                  : pass_over(ctx, hold_consumer, NULL, has_quorum, &list, err);
     bool has_pulls = status == ST_AGAIN;
     status = has_pulls ? ST_OK : status;
     TRY(status);

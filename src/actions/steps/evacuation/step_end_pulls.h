@@ -12,4 +12,7 @@ uint64_t step_final_floor(const struct step_ctx *ctx, const char *consumer, uint
 /* The origin's consumers that the plan did not know, each with "name" and "config"; may be empty. */
 struct json_span step_unplanned_consumers(const struct step_ctx *ctx);
 
+/* For ERASE: take the pull requests from an origin that has regained its quorum since END_PULLS. */
+enum fs_status step_end_late_pulls(struct step_ctx *ctx, struct err *err);
+
 #endif

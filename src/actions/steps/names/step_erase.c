@@ -8,6 +8,7 @@
  */
 #include "actions/reconcile/copying.h"
 #include "actions/steps/evacuation/origin_replicas.h"
+#include "actions/steps/evacuation/step_end_pulls.h"
 #include "actions/steps/step_state.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
@@ -248,6 +249,9 @@ static enum fs_status save_sick_origin(struct step_ctx *ctx, bool *responds,
     }
     if (replicas.has_leader && ctx->step->expect == NULL) {
         return refuse_emptying(ctx, err);
+    }
+    if (replicas.is_quorum && !origin_is_planned(ctx, "is_drained")) {
+        TRY(step_end_late_pulls(ctx, err));
     }
     bool needs_watchers = origin_is_planned(ctx, "needs_watchers");
     if (replicas.has_leader && (origin_is_planned(ctx, "is_drained") || !needs_watchers)) {
