@@ -216,6 +216,12 @@ void return_advice(const struct model *model, size_t region, struct strbuf *out)
                    gate.server, " last reported that ", gate.problem);
         return;
     }
+    if (view.is_unseen) {
+        STRBUF_PUT(out, "no region responds, so it is unknown whether ", view.region,
+                   " was failed over. Start the other region first. If that is impossible, read "
+                   "`farshore incidents` on each machine that could have run a failover");
+        return;
+    }
     if (view.is_domain && advice_of_domain(view.moment) != NULL) {
         STRBUF_PUT(out, advice_of_domain(view.moment));
         return;

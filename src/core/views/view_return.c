@@ -221,6 +221,22 @@ const char *rejoin_print_time(char out[REJOIN_TEXT_BYTES], const struct rejoin_v
     return out;
 }
 
+static bool responds_elsewhere(const struct model *model, size_t region)
+{
+    struct return_server_view server;
+    for (size_t i = 0; i < view_regions(model); i++) {
+        enum verdict verdict = model->regions[i].verdict;
+        bool responds = verdict == VERDICT_OK || verdict == VERDICT_DEGRADED;
+        for (size_t at = 0; !responds && view_return_server(model, i, &at, &server);) {
+            responds = server.is_alive;
+        }
+        if (responds && i != region) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void view_return(const struct model *model, size_t region, struct return_view *out)
 {
     struct return_server_view server;
@@ -252,5 +268,10 @@ void view_return(const struct model *model, size_t region, struct return_view *o
         /* A gate asks the other regions, so it needs no list of streams from here. */
         out->moment = out->has_gates ? RETURN_READY : RETURN_UNKNOWN;
         out->run_host = last.host;
+    }
+    /* Only the region that took over can show a failover. */
+    if (out->moment == RETURN_AS_ALWAYS && out->alive == 0 && !responds_elsewhere(model, region)) {
+        out->moment = RETURN_UNKNOWN;
+        out->is_unseen = true;
     }
 }

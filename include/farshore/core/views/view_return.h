@@ -36,7 +36,7 @@ enum return_moment {
     RETURN_UNDER_WAY, /* exactly one server responds; with gates: some do, and none has old streams */
     RETURN_LATE,      /* several respond, and not all show the fence */
     RETURN_SHOWN,     /* each of its servers answers and shows the fence */
-    RETURN_UNKNOWN,   /* a run moved streams away from it, and which ones is not known here */
+    RETURN_UNKNOWN,   /* which of its streams a run has moved away is not known here */
 };
 extern const struct name_table names_return_moment; /* "TOO LATE" */
 
@@ -45,6 +45,7 @@ struct return_view {
     const char *region;
     const char *successor_region; /* where its streams are now; NULL: not seen */
     const char *run_host;         /* RETURN_UNKNOWN: the host of that run; NULL unknown */
+    bool is_unseen;               /* RETURN_UNKNOWN, because no region responds */
     uint32_t servers, alive;
     uint32_t reported;            /* of them: that listed their streams since */
     uint32_t shown;               /* of those: that show the fence of what they hold */

@@ -17,7 +17,7 @@
 
 #define REPAIR                                                                                     \
     "run `farshore plan repair`, which prints the command that repairs them, so that a failover "  \
-    "brings back no erased message; list a mirror that is meant to keep more under "               \
+    "loses or revives no message; list a mirror that is meant to keep more under "                 \
     "copies.archives"
 #define ALLOW_ERASING                                                                              \
     "run `farshore setup logins --yes`, which lets the observer erase from today's mirrors"
@@ -256,8 +256,9 @@ static bool has_samples(const struct ready_ctx *ctx)
 const struct ready_check_def ready_check_copies = {
     .id = "copies",
     .title = "copies follow their origins",
-    .consequence = "If {primary} fails, {mirrors} may bring back deleted messages, or keep other "
-                   "messages than the origin.",
+    .consequence =
+        "If {primary} fails, {mirrors} may bring back deleted messages, or lack messages "
+        "under a lower limit than the origin's.",
     .unknown = COULD_NOT_CHECK("whether the mirrors follow their origins' limits and deletes"),
     .applies = has_samples,
     .run = check_copies,

@@ -60,7 +60,8 @@ int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64
     int64_t then = mirror->sample_mono_ns < origin->sample_mono_ns ? mirror->sample_mono_ns
                                                                    : origin->sample_mono_ns;
     bool has_history = origin->history.count > 0;
-    uint64_t target = has_history && then < origin->sample_mono_ns
+    /* A follower's sample is not in the history. It is used only while the origin has no leader. */
+    uint64_t target = has_history && origin->is_from_leader && then < origin->sample_mono_ns
                           ? history_seq_at(&origin->history, then)
                           : origin->last_seq;
     uint64_t reached = seq_between(mirror, then);

@@ -86,6 +86,16 @@ static void a_region_whose_streams_are_there_starts_as_always(void **state)
     says(return_advice, "as usual");
 }
 
+static void without_any_region_a_failover_cannot_be_ruled_out(void **)
+{
+    for (unsigned i = 0; i < 7; i++) {
+        world.is_alive[i] = false;
+    }
+    world_seconds(&world, 30);
+    assert_int_equal(view().moment, RETURN_UNKNOWN);
+    says(return_advice, "no region responds");
+}
+
 static void a_silent_one_is_told_how_to_start(void **state)
 {
     (void)state;
@@ -418,6 +428,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(the_commands_say_what_they_await_and_give_up, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_region_whose_streams_are_there_starts_as_always, setup,
+                                        teardown),
+        cmocka_unit_test_setup_teardown(without_any_region_a_failover_cannot_be_ruled_out, setup,
                                         teardown),
         cmocka_unit_test_setup_teardown(a_silent_one_is_told_how_to_start, setup, teardown),
         cmocka_unit_test_setup_teardown(a_stream_whose_subjects_another_one_has_is_gone, setup,

@@ -290,6 +290,23 @@ static void answers_that_come_together_make_no_rate(void **state)
     world_end(&world);
 }
 
+static void a_follower_of_a_dead_leader_shows_the_lag(void **)
+{
+    uint64_t seq = 0;
+    begin(&seq);
+    for (unsigned i = 0; i < 8; i++) {
+        struct event event = world_stream("APP", "AGENTESE", 1, seq + 484);
+        event.u.stream.is_leader = false;
+        world_second(&world);
+        mirror_is_at(seq, (i + 1) * NS_PER_S);
+        world_pass(&world, WORLD_MS);
+        world_post(&world, &event);
+    }
+    assert_int_equal(mirror().lag_msgs.number, 484);
+    assert_true(mirror().lag_ns.number > 0);
+    world_end(&world);
+}
+
 static void the_step_from_a_replica_to_its_leader_is_no_rate(void **state)
 {
     (void)state;
@@ -376,6 +393,7 @@ int main(void)
         cmocka_unit_test(a_dead_origin_is_last_known_whatever_the_servers_lag_says),
         cmocka_unit_test(a_mirror_asked_after_its_origin_does_not_look_caught_up),
         cmocka_unit_test(answers_that_come_together_make_no_rate),
+        cmocka_unit_test(a_follower_of_a_dead_leader_shows_the_lag),
         cmocka_unit_test(the_step_from_a_replica_to_its_leader_is_no_rate),
         cmocka_unit_test(a_mirror_behind_since_before_we_looked_is_not_called_caught_up),
         cmocka_unit_test(a_recreated_origin_drops_its_past),
