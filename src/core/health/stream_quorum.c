@@ -21,7 +21,18 @@ struct members {
     uint32_t unseen;        /* on servers that the model knows at most by name */
     uint32_t present;       /* on servers of regions that respond */
     uint32_t absent_region; /* a silent region that has one of them; ROW_NONE */
+    const char *cut_off;    /* a server that is silent only to the leader; NULL */
 };
+
+constexpr int64_t JOINED_NS =
+    30 * NS_PER_S; /* by then a server that has started reaches its peers */
+
+/* A slow server misses the leader's heartbeats too, but it is also late for everyone else. */
+static bool responds_promptly(const struct model *model, const struct server_row *server)
+{
+    return server->state == SERVER_UP && server->late.count == 0 && !server->is_disabled &&
+           model->at_ns - JOINED_NS > server->start_ns;
+}
 
 static void count_member(const struct model *model, const struct stream_row *row, const char *text,
                          size_t length, struct members *out)
@@ -33,7 +44,11 @@ static void count_member(const struct model *model, const struct stream_row *row
     out->count++;
     out->unseen += server == ROW_NONE || !model->servers[server].has_jetstream;
     out->foreign += server != ROW_NONE && model->servers[server].region != row->region;
-    out->silent += strncmp(member, "silent:", 7) == 0 || strncmp(member, "offline:", 8) == 0;
+    bool is_silent = strncmp(member, "silent:", 7) == 0 || strncmp(member, "offline:", 8) == 0;
+    out->silent += is_silent;
+    if (is_silent && server != ROW_NONE && responds_promptly(model, &model->servers[server])) {
+        out->cut_off = model->servers[server].name;
+    }
     if (server != ROW_NONE && judge_answers(model, model->servers[server].region)) {
         out->present++;
     } else if (server != ROW_NONE) {
@@ -94,6 +109,11 @@ bool stream_is_led_alone(const struct model *model, const struct stream_row *row
     }
     const struct members members = members_of(model, row);
     return stream_has_leader(model, row) && 2 * members.silent > members.count;
+}
+
+const char *stream_find_cut_off(const struct model *model, const struct stream_row *row)
+{
+    return stream_has_leader(model, row) ? members_of(model, row).cut_off : NULL;
 }
 
 bool stream_has_one_replica(const struct stream_row *row)

@@ -18,6 +18,9 @@ const char *stream_broken_by(const struct model *model, const struct stream_row 
 /* Does its leader report that most replicas are silent? After a write error, it never steps down. */
 bool stream_is_led_alone(const struct model *model, const struct stream_row *row);
 
+/* A server that responds to farshore, and from whose replica the leader hears nothing; NULL if none. */
+const char *stream_find_cut_off(const struct model *model, const struct stream_row *row);
+
 /* Such a stream cannot change its leader. False if its config is unknown. */
 bool stream_has_one_replica(const struct stream_row *row);
 

@@ -2,11 +2,13 @@
  * guard_drain.c - G76: can the mirror of a working origin get its last messages?
  *
  * Why:   an evacuation fences an origin, and then waits for its mirror. A mirror that has no contact would
- *        only make a working stream refuse writes.
+ *        only make a working stream refuse writes. So would a server that is cut off from its peers, because
+ *        each server of the standby reaches the region through one gateway, which may end there.
  * Rules: with the waiver the origin is not drained, and the plan states what its mirror lacks.
  * See:   core/plan/promotion/plan_evacuate.c; tests/unit/core/plan/promotion/test_plan_evacuate.c
  */
 #include "core/guards/guard_impl.h"
+#include "core/health/stream_quorum.h"
 #include "core/plan/promotion/plan_evacuate.h"
 
 static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream)
@@ -22,15 +24,35 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
                    ready_print(&lag, stream->loss.low), " of its messages");
 }
 
+/* Only before a run, so that a moment's silence stops none halfway. */
+static bool find_cut_off(struct guard_ctx *ctx)
+{
+    for (uint32_t i = 0; ctx->step == GUARD_ALL && i < ctx->plan->stream_count; i++) {
+        const struct plan_stream *stream = &ctx->plan->streams[i];
+        const struct stream_row *origin = plan_origin_of(ctx->model, stream);
+        const char *server = stream->naming.is_drained && !stream->is_promoted && origin != NULL
+                                 ? stream_find_cut_off(ctx->model, origin)
+                                 : NULL;
+        if (server != NULL) {
+            FIND(ctx, GUARD_STOP, 0, server, " is running, but the leader of ", stream->name,
+                 " does not hear it, so the standby may not reach that stream to drain it");
+            SET_REMEDY(ctx, "Stop that server or repair its routes, and plan again. With --waive "
+                            "G76, a drain that stalls reopens its stream.");
+            return true;
+        }
+    }
+    return false;
+}
+
 static void check_drains(struct guard_ctx *ctx)
 {
     const struct plan *plan = ctx->plan;
     const struct plan_range range = guard_range(ctx);
-    bool is_any = false;
     if (!plan_leaves_living(plan, ctx->model, ctx->from)) {
         NOT_APPLICABLE(ctx, plan->from, " does not respond, so no origin is drained");
         return;
     }
+    bool is_any = find_cut_off(ctx);
     for (uint32_t i = range.begin; i < range.end; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (guard_is_about(ctx, stream) && plan_cannot_drain(ctx->model, stream)) {
@@ -59,5 +81,6 @@ const struct guard guard_drain = {
     .console_remedy = "The mirror may read through a server that is cut off from its peers: stop "
                       "that server.",
     .go = "The mirror of each origin that has a quorum is caught up, or has contact with it.",
-    .stop = "Such a mirror is behind, and has had no contact for 10 s. Each stream is one finding.",
+    .stop = "Such a mirror is behind, and has had no contact for 10 s. Each stream is one finding. "
+            "Or a running server of the region is cut off from the leader of an origin.",
 };

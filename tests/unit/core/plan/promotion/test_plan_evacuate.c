@@ -283,6 +283,18 @@ static void a_working_origin_whose_mirror_has_stalled_is_a_stop_with_its_loss(vo
     assert_true(plan->streams[0].loss.high >= 10);
 }
 
+static void a_running_server_that_the_leader_does_not_hear_is_a_stop(void **)
+{
+    struct event origin = world_stream("APP", "AGENTESE", 0, 0);
+    pass(40);
+    make(VERB_EVACUATE);
+    origin.u.stream.last_seq = plan_origin_of(world.model, &plan->streams[0])->last_seq;
+    origin.u.stream.raft = "leader:rg1-n1 current:rg1-n2 silent:rg1-n3";
+    world_post(&world, &origin);
+    make(VERB_EVACUATE);
+    expect("G76", GUARD_STOP, "rg1-n3 is running");
+}
+
 /* The world writes 10 messages a second. The third replica keeps reporting what it had at the cut. */
 static void the_loss_of_a_silent_quorum_grows_while_its_region_responds(void **state)
 {
@@ -397,6 +409,7 @@ int main(void)
         TEST(the_loss_is_unrecoverable_without_the_living_servers_watcher),
         TEST(the_plan_after_a_stalled_drain_states_only_that_loss),
         TEST(a_working_origin_whose_mirror_has_stalled_is_a_stop_with_its_loss),
+        TEST(a_running_server_that_the_leader_does_not_hear_is_a_stop),
         TEST(the_loss_of_a_silent_quorum_grows_while_its_region_responds),
         TEST(the_plan_names_the_pull_consumers_whose_requests_cannot_be_dropped),
         TEST(a_stream_without_a_mirror_stays_and_is_no_loss),
