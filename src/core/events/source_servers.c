@@ -198,6 +198,17 @@ static void take_inbound(struct model *model, struct server_row *row,
     }
 }
 
+static bool is_silent_id(const struct model *model, const char *id)
+{
+    for (uint32_t i = 0; id != NULL && i < model->server_count; i++) {
+        const struct server_row *row = &model->servers[i];
+        if (row->name != NULL && text_equal(row->id, id)) {
+            return row->state != SERVER_UP && row->state != SERVER_STALE;
+        }
+    }
+    return id != NULL;
+}
+
 static void apply_gateway(struct model *model, const struct event *any)
 {
     const struct evt_gateway *event = &any->u.gateway;
@@ -240,6 +251,7 @@ static void apply_gateway(struct model *model, const struct event *any)
     int64_t uptime_ns =
         event->uptime_ns < 0 || event->uptime_ns > MONO_MAX_NS ? 0 : event->uptime_ns;
     gateway->up_mono_ns = model->mono_ns - uptime_ns;
+    gateway->is_peer_silent = is_silent_id(model, event->peer_id);
     gateway->is_listed = true;
 }
 
@@ -545,6 +557,7 @@ static const struct state_field gateway_columns[] = {
     COLUMN("prev_msgs", prev_msgs, STATE_I64),
     COLUMN("prev_mono_ns", prev_mono_ns, STATE_TIME),
     COLUMN_ADDED("is_spoke", is_spoke, STATE_BOOL),
+    COLUMN_ADDED("is_peer_silent", is_peer_silent, STATE_BOOL),
     COLUMN_ADDED("counted_msgs", counted.msgs, STATE_I64),
     COLUMN_ADDED("counted_bytes", counted.bytes, STATE_I64),
     COLUMN_ADDED("counted_uptime_ns", counted.uptime_ns, STATE_TIME),

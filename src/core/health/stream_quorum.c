@@ -16,16 +16,32 @@
 #include "judge.h"
 
 struct members {
-    uint32_t count, silent; /* silent: by the leader's report */
-    uint32_t foreign;       /* outside the region of the row */
-    uint32_t unseen;        /* on servers that the model knows at most by name */
-    uint32_t present;       /* on servers of regions that respond */
-    uint32_t absent_region; /* a silent region that has one of them; ROW_NONE */
-    const char *cut_off;    /* a server that is silent only to the leader; NULL */
+    uint32_t count, silent;           /* silent: by the leader's report */
+    uint32_t foreign;                 /* outside the region of the row */
+    uint32_t unseen;                  /* on servers that the model knows at most by name */
+    uint32_t present;                 /* on servers of regions that respond */
+    uint32_t absent_region;           /* a silent region that has one of them; ROW_NONE */
+    const struct server_row *unheard; /* the server of a silent one; NULL */
 };
 
 constexpr int64_t JOINED_NS =
     30 * NS_PER_S; /* by then a server that has started reaches its peers */
+
+/* Does a running server of another region send to this one through a server that farshore cannot see? */
+static bool has_gateway_to_silent(const struct model *model, uint32_t region)
+{
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *server = &model->servers[i];
+        for (uint32_t g = 0; server->name != NULL && g < server->gateway_count; g++) {
+            const struct gateway_row *gateway = &server->gateways[g];
+            if (server->state == SERVER_UP && gateway->remote == region && gateway->is_up &&
+                gateway->is_peer_silent) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
 
 /* A slow server misses the leader's heartbeats too, but it is also late for everyone else. */
 static bool responds_promptly(const struct model *model, const struct server_row *server)
@@ -46,8 +62,8 @@ static void count_member(const struct model *model, const struct stream_row *row
     out->foreign += server != ROW_NONE && model->servers[server].region != row->region;
     bool is_silent = strncmp(member, "silent:", 7) == 0 || strncmp(member, "offline:", 8) == 0;
     out->silent += is_silent;
-    if (is_silent && server != ROW_NONE && responds_promptly(model, &model->servers[server])) {
-        out->cut_off = model->servers[server].name;
+    if (is_silent && server != ROW_NONE) {
+        out->unheard = &model->servers[server];
     }
     if (server != ROW_NONE && judge_answers(model, model->servers[server].region)) {
         out->present++;
@@ -113,7 +129,16 @@ bool stream_is_led_alone(const struct model *model, const struct stream_row *row
 
 const char *stream_find_cut_off(const struct model *model, const struct stream_row *row)
 {
-    return stream_has_leader(model, row) ? members_of(model, row).cut_off : NULL;
+    const struct members members = members_of(model, row);
+    if (!stream_has_leader(model, row) || members.silent == 0) {
+        return NULL;
+    }
+    if (members.unheard != NULL && responds_promptly(model, members.unheard)) {
+        return members.unheard->name;
+    }
+    return !has_gateway_to_silent(model, row->region) ? NULL
+           : members.unheard != NULL                  ? members.unheard->name
+                                                      : "a silent server";
 }
 
 bool stream_has_one_replica(const struct stream_row *row)

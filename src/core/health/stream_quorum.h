@@ -18,7 +18,7 @@ const char *stream_broken_by(const struct model *model, const struct stream_row 
 /* Does its leader report that most replicas are silent? After a write error, it never steps down. */
 bool stream_is_led_alone(const struct model *model, const struct stream_row *row);
 
-/* A server that responds to farshore, and from whose replica the leader hears nothing; NULL if none. */
+/* A server whose replica the leader does not hear, although it responds or has a gateway; NULL if none. */
 const char *stream_find_cut_off(const struct model *model, const struct stream_row *row);
 
 /* Such a stream cannot change its leader. False if its config is unknown. */

@@ -35,6 +35,7 @@ struct gateway_row {
     int64_t received_span_ns;        /* they may have come so much earlier */
     int64_t prev_msgs, prev_mono_ns; /* of the sample before, for a rate */
     bool is_spoke;                   /* this server made the leaf node connection */
+    bool is_peer_silent;             /* the server at its other end does not respond to farshore */
     struct gateway_counters counted;
     struct gateway_queue queue;
 };

@@ -34,7 +34,7 @@ static bool find_cut_off(struct guard_ctx *ctx)
                                  ? stream_find_cut_off(ctx->model, origin)
                                  : NULL;
         if (server != NULL) {
-            FIND(ctx, GUARD_STOP, 0, server, " is running, but the leader of ", stream->name,
+            FIND(ctx, GUARD_STOP, 0, server, " is connected, but the leader of ", stream->name,
                  " does not hear it, so the standby may not reach that stream to drain it");
             SET_REMEDY(ctx, "Stop that server or repair its routes, and plan again. With --waive "
                             "G76, a drain that stalls reopens its stream.");
