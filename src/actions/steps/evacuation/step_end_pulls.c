@@ -220,7 +220,9 @@ static enum fs_status end_pulls(struct step_ctx *ctx, bool has_quorum, struct st
 enum fs_status step_end_late_pulls(struct step_ctx *ctx, struct err *err)
 {
     TEXT_BUF(list);
-    enum fs_status status = end_pulls(ctx, true, &list, err);
+    struct step_ctx own = *ctx;
+    own.api = api_for_step(ctx->api, DO_END_PULLS);
+    enum fs_status status = end_pulls(&own, true, &list, err);
     return status == ST_AGAIN ? ST_OK : status;
 }
 
