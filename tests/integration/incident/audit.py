@@ -87,6 +87,7 @@ class Outage:
     values: dict = dataclasses.field(default_factory=dict)  # by stream and key: the id of the change that the mirror had
     planned_at: float = -math.inf
     unseen_s: float = 0  # for so long before the outage, no observer or no mirror may have followed the origins
+    promoted_at: dict = dataclasses.field(default_factory=dict)  # after an early return, the old origin may accept writes until then
     has_returned_early: bool = False  # the primary started again while the failover ran
 
 
@@ -137,7 +138,7 @@ def sample(ids):
 def went_to_old_origin(outage, write):
     if isinstance(outage, Isolation):  # while the network flaps, applications outside write to the primary too
         return write["at"] < outage.planned_at or (write["by"].startswith(outage.inside) and write["sent"] < outage.rejoined_at)
-    return bool(outage) and write["sent"] < outage.at
+    return bool(outage) and (write["sent"] < outage.at or write["at"] < outage.promoted_at.get(write["stream"], -math.inf))
 
 
 class Books:
@@ -387,7 +388,8 @@ def check_redelivery(books):
         for delivery, ack in find_repeats(books, consumer):
             if delivery["at"] < books.evidence.since or books.is_split(ack["at"]):  # count_harm() reports what both regions consumed
                 continue
-            is_from_old_region = outage and ack["at"] < outage.at + IN_FLIGHT_S
+            is_revived = outage and outage.promoted_at and delivery["id"] in books.written and books.is_unreplicated(delivery["id"])
+            is_from_old_region = outage and (ack["at"] < outage.at + IN_FLIGHT_S or is_revived)
             is_tail = is_from_old_region and delivery["id"] not in books.replicated  # its sequence may be used again
             is_second_copy = delivery["id"] in books.resent and (is_tail or delivery["seq"] != ack["seq"])
             if is_second_copy or any(kill - UNSAVED_S < ack["at"] < kill + IN_FLIGHT_S for kill in books.kills):

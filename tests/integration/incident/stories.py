@@ -1,6 +1,8 @@
 """The course of an incident: what happens to the site, which goals the responder follows, and when the auditor looks."""
 import dataclasses
+import datetime
 import functools
+import glob
 import json
 import os
 import random
@@ -307,6 +309,8 @@ class Story:
             self.responder.follow(FAILED_OVER, *[HOME] * may_return, after=["the outage"])
         self.outage.failed_over_at = time.time()
         self.note_filled()
+        if self.outage.has_returned_early:
+            self.note_promotions()
         self.tenants.strand(self.outage.loss)
         if site.observer.poll() is not None:
             site.start_observer()
@@ -323,6 +327,13 @@ class Story:
         for run in self.responder.runs:
             for name, count in re.findall(r"OK +fill\.(\w+): messages added: (\d+)", run.text):
                 self.outage.filled[name] = max(self.outage.filled.get(name, 0), int(count))
+
+    def note_promotions(self):
+        """By the journals, when each mirror's promotion was first sent."""
+        for path in sorted(glob.glob(os.path.join(self.site.dir, "operator-*/farshore/runs/*.jsonl"))):
+            with open(path, encoding="utf-8") as journal:
+                for at, name in re.findall(r'"at":"([^"]+)","kind":"intent",[^{}]*?"step":"promote\.(\w+)"', journal.read()):
+                    self.outage.promoted_at.setdefault(name, datetime.datetime.fromisoformat(at).timestamp())
 
     def with_meta_leader(self, action):
         """No mirror can be read and no stream created without a meta leader, which two equal regions get only from the run's rescue."""
