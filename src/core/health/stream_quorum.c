@@ -27,8 +27,7 @@ struct members {
 constexpr int64_t JOINED_NS =
     30 * NS_PER_S; /* by then a server that has started reaches its peers */
 
-/* Does a running server of another region send to this one through a server that farshore cannot see? */
-static bool has_gateway_to_silent(const struct model *model, uint32_t region)
+bool region_has_silent_gateway(const struct model *model, uint32_t region)
 {
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *server = &model->servers[i];
@@ -136,9 +135,9 @@ const char *stream_find_cut_off(const struct model *model, const struct stream_r
     if (members.unheard != NULL && responds_promptly(model, members.unheard)) {
         return members.unheard->name;
     }
-    return !has_gateway_to_silent(model, row->region) ? NULL
-           : members.unheard != NULL                  ? members.unheard->name
-                                                      : "a silent server";
+    return !region_has_silent_gateway(model, row->region) ? NULL
+           : members.unheard != NULL                      ? members.unheard->name
+                                                          : "a silent server";
 }
 
 bool stream_has_one_replica(const struct stream_row *row)

@@ -18,6 +18,9 @@ const char *stream_broken_by(const struct model *model, const struct stream_row 
 /* Does its leader report that most replicas are silent? After a write error, it never steps down. */
 bool stream_is_led_alone(const struct model *model, const struct stream_row *row);
 
+/* Does a running server of another region have a gateway to a server of this one that is silent? */
+bool region_has_silent_gateway(const struct model *model, uint32_t region);
+
 /* A server whose replica the leader does not hear, although it responds or has a gateway; NULL if none. */
 const char *stream_find_cut_off(const struct model *model, const struct stream_row *row);
 

@@ -25,23 +25,20 @@ static void check_stream(struct guard_ctx *ctx, const struct plan_stream *stream
 }
 
 /* Only before a run, so that a moment's silence stops none halfway. */
-static bool find_cut_off(struct guard_ctx *ctx)
+static bool find_cut_off(struct guard_ctx *ctx, const struct plan_stream *stream)
 {
-    for (uint32_t i = 0; ctx->step == GUARD_ALL && i < ctx->plan->stream_count; i++) {
-        const struct plan_stream *stream = &ctx->plan->streams[i];
-        const struct stream_row *origin = plan_origin_of(ctx->model, stream);
-        const char *server = stream->naming.is_drained && !stream->is_promoted && origin != NULL
-                                 ? stream_find_cut_off(ctx->model, origin)
-                                 : NULL;
-        if (server != NULL) {
-            FIND(ctx, GUARD_STOP, 0, server, " is connected, but the leader of ", stream->name,
-                 " does not hear it, so the standby may not reach that stream to drain it");
-            SET_REMEDY(ctx, "Stop that server or repair its routes, and plan again. With --waive "
-                            "G76, a drain that stalls reopens its stream.");
-            return true;
-        }
+    const struct stream_row *origin = plan_origin_of(ctx->model, stream);
+    bool will_drain = stream->naming.is_drained && !stream->is_promoted && origin != NULL;
+    const char *server =
+        ctx->step == GUARD_ALL && will_drain ? stream_find_cut_off(ctx->model, origin) : NULL;
+    if (server != NULL) {
+        FIND_BY_STREAM(ctx, "cut-off", stream, GUARD_STOP, server,
+                       " is connected, but the leader of ", stream->name,
+                       " does not hear it, so the standby may not reach that stream to drain it");
+        SET_REMEDY(ctx, "Stop that server or repair its routes, and plan again. With --waive "
+                        "G76:STREAM, a drain that stalls reopens its stream.");
     }
-    return false;
+    return server != NULL;
 }
 
 static void check_drains(struct guard_ctx *ctx)
@@ -52,11 +49,13 @@ static void check_drains(struct guard_ctx *ctx)
         NOT_APPLICABLE(ctx, plan->from, " does not respond, so no origin is drained");
         return;
     }
-    bool is_any = find_cut_off(ctx);
+    bool is_any = false;
     for (uint32_t i = range.begin; i < range.end; i++) {
         const struct plan_stream *stream = &plan->streams[i];
         if (guard_is_about(ctx, stream) && plan_cannot_drain(ctx->model, stream)) {
             check_stream(ctx, stream);
+            is_any = true;
+        } else if (find_cut_off(ctx, stream)) {
             is_any = true;
         }
     }

@@ -7,6 +7,7 @@
  */
 #include "core/guards/guard_impl.h"
 #include "core/health/origin_quorum.h"
+#include "core/health/stream_quorum.h"
 #include "core/plan/promotion/plan_evacuate.h"
 
 static void check_silence(struct guard_ctx *ctx, int64_t count)
@@ -23,6 +24,16 @@ static void check_silence(struct guard_ctx *ctx, int64_t count)
         (void)duration_print_lag(left.text, left_ns);
         FIND(ctx, GUARD_STOP, silent_ns, left.text, " of the hold left: ", finding,
              ", and may recover");
+        return;
+    }
+    /* The servers close a gateway to a dead peer within 45 s, which is less than the default hold. */
+    if (ctx->step == GUARD_ALL && !is_asserted &&
+        region_has_silent_gateway(ctx->model, ctx->from)) {
+        FIND(ctx, GUARD_STOP, silent_ns, finding,
+             ", but another region still has a gateway to one of their servers");
+        SET_REMEDY(ctx,
+                   "Those servers may be running, and only cut off from the one that responds. "
+                   "If so, stop that one. Otherwise wait until the gateway has closed.");
         return;
     }
     FIND(ctx, GUARD_GO, silent_ns, finding,
@@ -72,6 +83,7 @@ const struct guard guard_origin_quorum = {
     .go = "No origin has a quorum of replicas on silent servers.",
     .note = "Some have, and those servers have been silent for the hold, or for 10 s if death is "
             "asserted. They may only be cut off.",
-    .stop =
-        "The hold is still running, or such servers respond to farshore but not to the standby.",
+    .stop = "The hold is still running, or another region still has a gateway to such a server. Or "
+            "they "
+            "respond to farshore but not to the standby.",
 };

@@ -292,7 +292,7 @@ static void a_running_server_that_the_leader_does_not_hear_is_a_stop(void **)
     origin.u.stream.raft = "leader:rg1-n1 current:rg1-n2 silent:rg1-n3";
     world_post(&world, &origin);
     make(VERB_EVACUATE);
-    expect("G76", GUARD_STOP, "rg1-n3 is connected");
+    expect("G76:AGENTESE", GUARD_STOP, "rg1-n3 is connected");
 }
 
 /* The world writes 10 messages a second. The third replica keeps reporting what it had at the cut. */
