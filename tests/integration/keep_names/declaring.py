@@ -269,7 +269,8 @@ def killed_while_closed(site):
     run = site.machine().begin("failover", waive=["G23:*", "G25"], retry_on=AFTER_LOSS, stop=site.killed_at("mirror.HALTED"))
     check("the run is killed", run.code == KILLED, run.text)
     closed = site.ask("CONSUMER.INFO.HALTED.all")
-    check("the consumer is closed, at its floor", (closed.get("paused") if server_version() >= (2, 14) else "max_expires" in closed["config"])
+    check("the consumer is closed, at its floor",
+          (closed.get("paused") if server_version() >= (2, 14) else "max_expires" in closed["config"])
           and closed["num_pending"] == SENT - ACKED, closed)
     site.expire_lock()
     machine = site.machine()

@@ -349,8 +349,8 @@ def clients_two_dead(*programs):
 
 
 if __name__ == "__main__":
-    chosen = parts.select([killed, stalled_drain, way_home, planned_again, returning, returning_late, revived, unmirrored, dying, dying_erased, dying_jobs,
-                           clients_drained, clients_two_dead])
+    chosen = parts.select([killed, stalled_drain, way_home, planned_again, returning, returning_late, revived, unmirrored, dying,
+                           dying_erased, dying_jobs, clients_drained, clients_two_dead])
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")
         sys.exit(77)

@@ -188,6 +188,16 @@ static bool is_region_alive(const struct world *world, unsigned region)
     return false;
 }
 
+/* The id of the first server of the region that runs. */
+static const char *gateway_peer(const struct world *world, unsigned region)
+{
+    unsigned server = 3 * region;
+    while (!world->is_alive[server]) {
+        server++;
+    }
+    return ids[world->run[server] % 4][server];
+}
+
 void world_gateways(struct world *world, unsigned server)
 {
     struct event end = {.type = EVT_GATEWAYS};
@@ -203,7 +213,7 @@ void world_gateways(struct world *world, unsigned server)
                                  .cluster = world_region_name(server),
                                  .remote = regions[to],
                                  .direction = GATEWAY_OUTBOUND,
-                                 .peer_id = "NX",
+                                 .peer_id = gateway_peer(world, to),
                                  .rtt_ns = 2 * WORLD_MS,
                                  .msgs = (int64_t)world->seq,
                                  .bytes = server == 0 ? world->out_bytes : 0,

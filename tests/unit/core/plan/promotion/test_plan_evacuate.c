@@ -160,6 +160,14 @@ static void a_silent_quorum_waits_for_the_hold(void **state)
     expect_order(TEXT_PARTS("fence.AGENTESE", "quiesce.AGENTESE", "promote.AGENTESE"));
     assert_true(plan->loss.high > 0 && plan->streams[0].naming.gap.sequences > 0);
     assert_false(has_step("leader") || has_step("rescue"));
+    world_post(&world, &(struct event){.type = EVT_GATEWAY,
+                                       .u.gateway = {.server = "rg2-n2",
+                                                     .cluster = "rg2",
+                                                     .remote = "rg1",
+                                                     .direction = GATEWAY_OUTBOUND,
+                                                     .peer_id = "NUNSEEN"}});
+    make(VERB_EVACUATE);
+    expect("G75", GUARD_STOP, "still has a gateway");
 }
 
 static void an_outdated_replica_that_restarts_alone_does_not_lower_the_loss(void **state)
