@@ -557,7 +557,6 @@ static const struct state_field gateway_columns[] = {
     COLUMN("prev_msgs", prev_msgs, STATE_I64),
     COLUMN("prev_mono_ns", prev_mono_ns, STATE_TIME),
     COLUMN_ADDED("is_spoke", is_spoke, STATE_BOOL),
-    COLUMN_ADDED("is_peer_silent", is_peer_silent, STATE_BOOL),
     COLUMN_ADDED("counted_msgs", counted.msgs, STATE_I64),
     COLUMN_ADDED("counted_bytes", counted.bytes, STATE_I64),
     COLUMN_ADDED("counted_uptime_ns", counted.uptime_ns, STATE_TIME),
@@ -574,6 +573,7 @@ static const struct state_field gateway_columns[] = {
     COLUMN_DERIVED("arrived_at_ns", queue.arrived.at_ns, STATE_TIME),
     COLUMN_DERIVED("arrived_mono_ns", queue.arrived.mono_ns, STATE_TIME),
     COLUMN_DERIVED("arrived_bytes_per_s", queue.arrived.bytes_per_s, STATE_I64),
+    COLUMN_ADDED("is_peer_silent", is_peer_silent, STATE_BOOL),
 };
 #undef ROW
 
