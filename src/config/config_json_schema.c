@@ -120,7 +120,7 @@ static void put_description(struct writer *writer, const struct config_key *key)
  */
 static void put_default(struct writer *writer, const struct config_key *key)
 {
-    if (key->kind == KIND_BOOL) {
+    if (key->kind == KIND_BOOL && key->place_offset == 0) { /* else its absence has a meaning */
         json_bool(&writer->json, "default", false);
     } else if (key->kind == KIND_DURATION || key->kind == KIND_SIZE) {
         for (const char *at = strrchr(key->help, '('); at != NULL && *at != ')';

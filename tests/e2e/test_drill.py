@@ -138,7 +138,7 @@ class Drill(unittest.TestCase):
 
     def test_wrong_words_begin_nothing(self):
         for words, hint in ((["--report", "drill.txt"], ".md or .json"), (["--report", PROGRAM + ".json/x.md"], "x.md"),
-                            (["--topology", "3+3"], "domains-reversed"), (["--topology", "domains", "--no-keep-names"], "super-cluster")):
+                            (["--topology", "3+2"], "domains-reversed"), (["--topology", "domains", "--no-keep-names"], "super-cluster")):
             drill = self.start(*words)
             _, said = drill.communicate(timeout=30 * labs.SLOWER)
             self.assertIn(drill.returncode, (64, 74))
