@@ -161,7 +161,7 @@ static void write_shards(struct listener *listener, const char *const *accounts)
     }
 }
 
-/* The status key tells a run that waiting for more inboxes is worthwhile. */
+/* The status key shows a run that waiting for more inboxes is worthwhile. */
 static void write_values(struct listener *listener, bool is_denied)
 {
     const struct request_tag other = {.shard = PULL_SHARDS};

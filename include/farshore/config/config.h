@@ -79,7 +79,7 @@ bool config_region_has_urls(const struct config_region *region);
 /* failover.keep_names; TRI_UNKNOWN if it is absent, and core/model/names_mode.h decides. */
 enum tri config_keep_names(const struct config *config);
 
-/* The way to fail over that `domain` chooses. It keeps names unless the configuration rules that out. */
+/* The failover strategy that `domain` chooses. It keeps names unless the configuration rules that out. */
 const struct strategy *config_strategy(const struct config *config);
 
 /* False for a value of failover.accept_two_regions that is blank, a switch, or the placeholder of `check`. */

@@ -16,12 +16,12 @@
 #include "judge.h"
 
 struct members {
-    uint32_t count, silent;           /* silent: by the leader's report */
-    uint32_t foreign;                 /* outside the region of the row */
-    uint32_t unseen;                  /* on servers that the model knows at most by name */
-    uint32_t present;                 /* on servers of regions that respond */
-    uint32_t absent_region;           /* a silent region that has one of them; ROW_NONE */
-    const struct server_row *unheard; /* the server of a silent one; NULL */
+    uint32_t count, silent;          /* silent: by the leader's report */
+    uint32_t foreign;                /* outside the region of the row */
+    uint32_t unseen;                 /* on servers that the model knows at most by name */
+    uint32_t present;                /* on servers of regions that respond */
+    uint32_t absent_region;          /* a silent region that has one of them; ROW_NONE */
+    const struct server_row *absent; /* the server of a silent one; NULL */
 };
 
 constexpr int64_t JOINED_NS =
@@ -62,7 +62,7 @@ static void count_member(const struct model *model, const struct stream_row *row
     bool is_silent = strncmp(member, "silent:", 7) == 0 || strncmp(member, "offline:", 8) == 0;
     out->silent += is_silent;
     if (is_silent && server != ROW_NONE) {
-        out->unheard = &model->servers[server];
+        out->absent = &model->servers[server];
     }
     if (server != ROW_NONE && judge_answers(model, model->servers[server].region)) {
         out->present++;
@@ -132,11 +132,11 @@ const char *stream_find_cut_off(const struct model *model, const struct stream_r
     if (!stream_has_leader(model, row) || members.silent == 0) {
         return NULL;
     }
-    if (members.unheard != NULL && responds_promptly(model, members.unheard)) {
-        return members.unheard->name;
+    if (members.absent != NULL && responds_promptly(model, members.absent)) {
+        return members.absent->name;
     }
     return !region_has_silent_gateway(model, row->region) ? NULL
-           : members.unheard != NULL                      ? members.unheard->name
+           : members.absent != NULL                       ? members.absent->name
                                                           : "a silent server";
 }
 

@@ -21,7 +21,7 @@ bool stream_is_led_alone(const struct model *model, const struct stream_row *row
 /* Does a running server of another region have a gateway to a server of this one that is silent? */
 bool region_has_silent_gateway(const struct model *model, uint32_t region);
 
-/* A server whose replica the leader does not hear, although it responds or has a gateway; NULL if none. */
+/* A server with which the leader has no contact, although it responds or has a gateway; NULL if none. */
 const char *stream_find_cut_off(const struct model *model, const struct stream_row *row);
 
 /* Such a stream cannot change its leader. False if its config is unknown. */

@@ -3,7 +3,7 @@
  *
  * Why:   a delete answers each waiting request with "409 Consumer Deleted", which ends most clients'
  *        loops. A closed consumer answers each new one with "409 Exceeded MaxRequestExpires", which
- *        ends those of async-nats and nats.net. And a client pulls again at once whenever it is told
+ *        ends those of async-nats and nats.net. And a client pulls again at once whenever it learns
  *        that its request is over. So the request must vanish without a word.
  * How:   a leader forgets its requests when it steps down. Its successor sends "409 Leadership Change"
  *        to their reply subjects, which the followers keep in a set. A subject leaves that set when any

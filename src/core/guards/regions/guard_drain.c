@@ -32,9 +32,10 @@ static bool find_cut_off(struct guard_ctx *ctx, const struct plan_stream *stream
     const char *server =
         ctx->step == GUARD_ALL && will_drain ? stream_find_cut_off(ctx->model, origin) : NULL;
     if (server != NULL) {
-        FIND_BY_STREAM(ctx, "cut-off", stream, GUARD_STOP, server,
-                       " is connected, but the leader of ", stream->name,
-                       " does not hear it, so the standby may not reach that stream to drain it");
+        FIND_BY_STREAM(
+            ctx, "cut-off", stream, GUARD_STOP, server, " is connected, but the leader of ",
+            stream->name,
+            " has no contact with it, so the standby may be unable to drain that stream");
         SET_REMEDY(ctx, "Stop that server or repair its routes, and plan again. With --waive "
                         "G76:STREAM, a drain that stalls reopens its stream.");
     }

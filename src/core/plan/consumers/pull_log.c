@@ -6,8 +6,8 @@
  *          INBOX.NUMBER     nats.java counts its requests, and nats.js keeps its number
  *          INBOX.NUID, NUID nats.go's legacy and new Fetch take a new NUID for each call
  * Rules: a client that is wrongly told that its request expired asks for a second batch, which may
- *        overflow its buffer. So every doubt leaves a client with heartbeats alone. One without them
- *        may wait for ever (nats-jetstream for Python), so there a doubt wakes it.
+ *        overflow its buffer. So a client with heartbeats is woken only on proof. One without them
+ *        may wait for ever (nats-jetstream for Python), so it is woken without proof too.
  * See:   include/farshore/core/plan/pull_log.h; tests/unit/core/plan/consumers/test_pull_log.c
  */
 #include "farshore/core/plan/pull_log.h"
