@@ -59,7 +59,8 @@ static enum step_check check_subject(struct step_ctx *ctx, struct json_span subj
 static enum step_check check_all_subjects(struct step_ctx *ctx, const char *config, bool is_wanted)
 {
     size_t count = 0;
-    struct json_list subjects = json_list(stream_config_of_text(config).subjects, "");
+    const struct stream_config parsed = stream_config_of_text(config);
+    struct json_list subjects = json_list(parsed.subjects, "");
     while (json_list_string(&subjects)) {
         if (subject_is_reserving(subjects.item.text + 1, subjects.item.length - 2)) {
             continue; /* it overlaps the stream's own subjects, so it shows nothing */
@@ -70,7 +71,8 @@ static enum step_check check_all_subjects(struct step_ctx *ctx, const char *conf
         }
         count++;
     }
-    return count > 0 || !is_wanted ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
+    bool has_only_sources = parsed.has_sources && parsed.subjects.length == 0;
+    return count > 0 || !is_wanted || has_only_sources ? STEP_CHECK_YES : STEP_CHECK_NO_RESPONSE;
 }
 
 /* Check the subjects as the stream's own leader reports them. */
