@@ -76,6 +76,7 @@ static const struct step_prefix {
     {"hold", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"trial", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"close-pulls", PHASE_NAMES, false, STEP_ROLE_NONE},
+    {"await-sourcing", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"await-pulls", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"supersede", PHASE_NAMES, false, STEP_ROLE_NONE},
     {"erase", PHASE_NAMES, true, STEP_ROLE_ERASES_ORIGIN},

@@ -234,6 +234,7 @@ DECLARE(advance, LIST(UPDATES, FETCHES("{stream}")));
 DECLARE(revert, LIST(STREAM(SOMETIMES, "INFO.{expect}"), STREAM(SOMETIMES, "UPDATE.{expect}")));
 DECLARE(reconnect,
         LIST(STREAM(SOMETIMES, "INFO.{expect}"), STREAM(SOMETIMES, "LEADER.STEPDOWN.{expect}")));
+DECLARE(await_sourcing, LIST(STREAM(SOMETIMES, "INFO.{expect}")));
 DECLARE(attach, LIST(UPDATES, STREAM(SOMETIMES, "INFO.{source}"), FETCHES("{expect}")));
 DECLARE(adopt,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), LISTS(SOMETIMES, "{interim}"),

@@ -3,6 +3,7 @@
 
 killed        A run from a working region is killed at each kind of step, and a new machine resumes it each time.
 stalled_drain A mirror stops copying just before the fence. The run lifts that fence, and moves the other stream.
+sourced       The same happens to a stream that sources another. That one keeps its origin, which is not sourced twice.
 way_home      After a drain, NEXT offers the failback, which needs no reconcile and deletes the watchers' folders.
 planned_again With two dead servers, a run is killed at six steps, and a new machine makes a new plan each time.
 returning     Two dead servers return between a promotion and the delete.
@@ -120,16 +121,21 @@ def killed(*programs):
         site.check_nothing_lost()
 
 
+def stall_mirror(site, name):
+    """Returns the config that lets the mirror go on. A replicated mirror applies no limit to what it copies."""
+    config = site.info(name + "_MIRROR")["config"]
+    site.ask(f"STREAM.UPDATE.{name}_MIRROR", {**config, "num_replicas": 1, "max_msg_size": 1})
+    retry("a backlog", lambda: site.info(name)["state"]["last_seq"] > site.info(name + "_MIRROR")["state"]["last_seq"] + 5, 20)
+    return config
+
+
 def stalled_drain(*programs):
     """The mirror of ORDERS stops storing just before the fence, when no guard can see it any more."""
     with Sick(*programs, origins=PAIR) as site:
         site.start_load()
         machine, hold = site.machine(), Hold(site, "shed-leaders.ORDERS")
         run = machine.begin("evacuate", waive=WAIVE, hold=hold)
-        mirror = site.info("ORDERS_MIRROR")["config"]
-        # A replicated mirror applies no limit to what it copies.
-        site.ask("STREAM.UPDATE.ORDERS_MIRROR", {**mirror, "num_replicas": 1, "max_msg_size": 1})
-        retry("a backlog", lambda: site.info("ORDERS")["state"]["last_seq"] > site.info("ORDERS_MIRROR")["state"]["last_seq"] + 5, 20)
+        stall_mirror(site, "ORDERS")
         hold.release()
         check("the run stops, and lifts that fence", run.wait().code == STOPPED and "ORDERS accepts writes again" in run.text, run.text)
         check("the other stream has moved", site.region_of("JOBS") == "west")
@@ -138,6 +144,30 @@ def stalled_drain(*programs):
             site.pause(3)
             check("ORDERS works in east", site.region_of("ORDERS") == "east" and site.info("ORDERS")["state"]["last_seq"] > last_seq)
         site.check_one_writer()
+
+
+def sourced(*programs):
+    def check_sourced_once():
+        site.publish("orders.new", [marker := f"marker {time.time()}"])
+        retry("the marker in TRAIL", lambda: site.pause(1) or json.dumps(marker) in site.payloads("TRAIL"), 120)
+        twice = [text for text, count in collections.Counter(site.payloads("TRAIL")).items() if text and count > 1]
+        check("TRAIL has no message twice", not twice, twice)
+
+    with Sick(*programs, origins={"ORDERS": STREAMS["ORDERS"]}) as site:
+        site.add_pair("TRAIL", {"sources": [{"name": "ORDERS"}]}, {})
+        site.wait_until_saved()
+        site.start_load()
+        machine, hold = site.machine(), Hold(site, "shed-leaders.ORDERS")
+        run = machine.begin("evacuate", waive=WAIVE, retry_on=("G27",), hold=hold)
+        config = stall_mirror(site, "TRAIL")
+        hold.release()
+        check("the run stops, and lifts that fence", run.wait().code == STOPPED and "TRAIL accepts writes again" in run.text, run.text)
+        site.ask("STREAM.UPDATE.TRAIL_MIRROR", config)
+        site.pause(40)  # for TRAIL to notice if its source is a new stream
+        run = machine.resume(machine.last_run(), retry_on=("G27", "G76"))
+        check("the resume finishes the run", run.code == DONE, run.text)
+        check_sourced_once()
+        site.check_nothing_lost()
 
 
 def way_home(*programs):
@@ -349,7 +379,7 @@ def clients_two_dead(*programs):
 
 
 if __name__ == "__main__":
-    chosen = parts.select([killed, stalled_drain, way_home, planned_again, returning, returning_late, revived, unmirrored, dying,
+    chosen = parts.select([killed, stalled_drain, sourced, way_home, planned_again, returning, returning_late, revived, unmirrored, dying,
                            dying_erased, dying_jobs, clients_drained, clients_two_dead])
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")

@@ -137,7 +137,8 @@
     STEP_KIND(DO_END_PULLS, end_pulls, "END_PULLS")                                                \
     STEP_KIND(DO_APPLY_HOLES, apply_holes, "APPLY_HOLES")                                          \
     STEP_KIND(DO_NEWEST, newest, "MOVE_NEWEST")                                                    \
-    STEP_KIND(DO_RELIEVE, relieve, "RELIEVE")
+    STEP_KIND(DO_RELIEVE, relieve, "RELIEVE")                                                      \
+    STEP_KIND(DO_AWAIT_SOURCING, await_sourcing, "AWAIT_SOURCING")
 
 enum plan_verb {
 #define VERB(constant, name) constant,

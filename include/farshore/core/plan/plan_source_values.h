@@ -13,6 +13,8 @@
 /* ATTACH of a stream that was created empty, and its move record: [{"name","seq"}], the last sequence that
  * the origin is known to have copied from each source in its account. */
 #define PLAN_POSITIONS "source_positions"
+/* AWAIT_SOURCING: the mirror of the sourcing stream. */
+#define PLAN_SOURCING_MIRROR "mirror"
 /* ADVANCE: "true" if a failover may have recreated the sources. */
 #define PLAN_AFTER_FAILOVER "after_failover"
 /* REVERT: a failure is only reported, because the run has a more important job. */

@@ -20,6 +20,7 @@
  *   SHED_LEADERS  a server that is slow to report leads neither `stream` nor a consumer. It never fails
  *   QUIESCE    each replica of `stream` that reports shows the fence, and the silent ones are no
  *              quorum or are dead. With PLAN_CATCH_UP, `expect` also has all its messages
+ *   AWAIT_SOURCING  `expect` sources `stream`, and has left its region or has a promoted mirror
  *   END_PULLS  the pull consumers of `stream` deliver nothing; with PLAN_AWAITS_PULLS, no request is waiting
  *   COPY       `expect` has every message of `stream` (docs/guide/reconcile.md "Reconcile")
  *   REMOVE     STREAM.INFO: `stream` is gone or is now a mirror. Sent only while `stream` holds

@@ -1,6 +1,6 @@
 /*
- * step_sources.c - RELINK, ATTACH, ADVANCE and RECONNECT: let a sourcing stream continue after its last
- * copied message.
+ * step_sources.c - RELINK, AWAIT_SOURCING, ATTACH, ADVANCE and RECONNECT: let a sourcing stream continue
+ * after its last copied message.
  *
  * Facts: for a source that an update adds, the servers look for its newest message in the stream.
  *        If the stream has dropped that message, they start at the time of its last message, of
@@ -288,6 +288,36 @@ const struct step_ops step_ops_relink = {.check = check_relinked,
                                          .execute = execute_relink,
                                          .state_bytes = ERR_TEXT_BYTES,
                                          .timeout_ns = 20 * NS_PER_S};
+
+/* ---- AWAIT_SOURCING ---- */
+
+/* Once the stream has its name back, the promoted one is deleted, and a new mirror takes its name. */
+static enum step_check check_sourcing_promoted(struct step_ctx *ctx)
+{
+    char mirror[STREAM_NAME_BYTES] = "";
+    struct relink relink;
+    struct stream_info info;
+    API_REPLY(reply);
+    struct step_ctx *inner = enter_account(ctx, &relink);
+    const char *name = inner->step->expect;
+    (void)step_planned_text(ctx, PLAN_SOURCING_MIRROR, mirror, sizeof(mirror));
+    bool is_promoted = false;
+    if (step_query_info(inner, mirror, &reply, &info) == STEP_CHECK_YES) {
+        is_promoted = !info.config.is_mirror;
+        ctx->progress = info.state.last_seq;
+    }
+    if (is_promoted || (step_query_info(inner, name, &reply, &info) == STEP_CHECK_YES &&
+                        stream_info_is_in(&info, ctx->step->region))) {
+        return step_report(ctx, STEP_CHECK_YES, "%.255s is promoted", name);
+    }
+    return step_report(ctx, STEP_CHECK_NO,
+                       "%.100s is not promoted, and would store all of %.100s a second time: "
+                       "repair what has stopped it, and resume the run",
+                       name, ctx->step->stream);
+}
+
+const struct step_ops step_ops_await_sourcing = {
+    .check = check_sourcing_promoted, .timeout_ns = 30 * NS_PER_S, .is_interruptible = true};
 
 /* ---- ATTACH ---- */
 

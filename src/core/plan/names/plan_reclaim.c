@@ -784,6 +784,7 @@ static void add_renaming(struct plan_ctx *ctx, const struct plan_stream *stream)
          * not, the origin stays, and the promoted stream keeps the writes under its interim
          * name. */
         add_trial(ctx, stream, &configs);
+        plan_await_sourcing(ctx, stream);
         plan_add_pull_end(ctx, stream, true);
         plan_hold_watches(ctx, stream);
         plan_add_fan_in(ctx, stream, FAN_IN_BEFORE_ERASE);

@@ -1,9 +1,10 @@
 /*
  * plan_evacuate.c - the verb `evacuate`: a failover from a region that is sick but responds.
  *
- * How:   the failover's steps, with three more. SHED_LEADERS precedes each fence. QUIESCE follows
+ * How:   the failover's steps, with four more. SHED_LEADERS precedes each fence. QUIESCE follows
  *        it, and replaces the proof of death.
- *        END_PULLS precedes each delete, because the origin's clients are still connected.
+ *        END_PULLS precedes each delete, because the origin's clients are still connected. So does
+ *        AWAIT_SOURCING, because a living stream reads a recreated source from its start.
  * Rules: an origin that works is drained, and loses nothing. If its mirror has stalled, the plan states
  *        the loss instead, and G76 stops it. So does the plan after a drain that has left the origin
  *        fenced, but without a STOP, because that stream no longer works.
@@ -15,10 +16,13 @@
 
 #include "core/health/origin_quorum.h"
 #include "core/plan/mirrors/plan_leader.h"
+#include "core/plan/plan_index.h"
+#include "core/plan/sourcing/plan_sources.h"
 #include "core/util/store.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/formats/carry.h"
+#include "farshore/core/plan/plan_source_values.h"
 #include "farshore/core/views/view_watchers.h"
 
 constexpr int64_t NO_CONTACT_NS = 10 * NS_PER_S; /* a mirror reconnects sooner after an election */
@@ -262,6 +266,59 @@ void plan_add_quiesce(struct plan_ctx *ctx, const struct plan_stream *stream)
     step_only_reads(step, "nothing changes");
     step_add_flag(ctx->plan, step, PLAN_CATCH_UP, drains);
     plan_put_origin_servers(ctx, stream, step);
+}
+
+/* Wait until the mirror of a sourcing stream no longer copies what that stream stores. */
+DEFINE_STEP_KIND(await_sourcing, STEP_SENDS_NOTHING, STEP_KEEPS_META, STEP_REVERSIBLE,
+                 .traits = STEP_KEEPS_NAMES);
+
+/* A source in another account is known only by its name. */
+static bool has_source(const struct stream_row *row, const struct plan_stream *source)
+{
+    bool is_external = !text_equal(row->account, source->account);
+    for (struct json_list entries = json_list(json_span_text(row->raw_config), "sources");
+         json_list_object(&entries);) {
+        if (json_is_text(entries.item, "name", source->origin) &&
+            json_has(entries.item, "external") == is_external) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static void add_sourcing_wait(struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct plan_stream *sourcing)
+{
+    struct plan *plan = ctx->plan;
+    bool is_importer = !text_equal(sourcing->account, stream->account);
+    const char *row =
+        PLAN_JSON(plan, JSON_TEXT("name", sourcing->origin),
+                  JSON_IF(is_importer, JSON_TEXT("account", sourcing->account)),
+                  JSON_IF(is_importer, JSON_TEXT("account_key", sourcing->account_key)));
+    struct plan_step *step =
+        STEP_OF(ctx, stream, DO_AWAIT_SOURCING, "await-sourcing", "wait until ", sourcing->origin,
+                ", which sources ", stream->origin, ", is promoted in ", plan->to);
+    step->stream = stream->origin;
+    step_only_reads(step, "nothing changes");
+    step_add_text(plan, step, PLAN_SOURCING_MIRROR, sourcing->mirror);
+    plan_aim_at_sourcing(plan, step, json_span_text(row));
+}
+
+void plan_await_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    uint32_t count = 0;
+    const uint32_t *rows = evacuates(ctx) ? plan_sourcing_rows(ctx, &count) : NULL;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct stream_row *row = &ctx->model->streams[rows[i]];
+        const struct plan_stream *sourcing =
+            row->region == ctx->from && has_source(row, stream)
+                ? plan_find_stream(ctx->plan, row->account, row->stream)
+                : NULL;
+        if (sourcing != NULL && plan_takes_over(sourcing) && !sourcing->is_promoted &&
+            sourcing->naming.emptied == EMPTY_NOT_CHOSEN) {
+            add_sourcing_wait(ctx, stream, sourcing);
+        }
+    }
 }
 
 /* CONSUMER.PAUSE or CONSUMER.CREATE that stops the origin's pull consumers. With PLAN_AWAITS_PULLS, it

@@ -36,6 +36,9 @@ bool plan_take_stay(struct plan_ctx *ctx, const struct stream_row *origin,
 void plan_add_shedding(struct plan_ctx *ctx, const struct plan_stream *stream);
 void plan_add_quiesce(struct plan_ctx *ctx, const struct plan_stream *stream);
 
+/* Before the origin's delete, for each stream that sources it and is evacuated too. */
+void plan_await_sourcing(struct plan_ctx *ctx, const struct plan_stream *stream);
+
 /* Before the origin's delete. The first call only closes its consumers, and the second waits. */
 void plan_add_pull_end(struct plan_ctx *ctx, const struct plan_stream *stream, bool waits);
 

@@ -74,6 +74,7 @@ static const char *const by_kind[PLAN_KINDS] = {
     [DO_DRAIN] = "",
     [DO_SHED_LEADERS] = "6 15 21 22",
     [DO_QUIESCE] = "",
+    [DO_AWAIT_SOURCING] = "",
     [DO_END_PULLS] = "6 15 21 22",
     [DO_COPY] = "6 15 21 22 26",
     [DO_REMOVE] = "6 15 21 22 26",

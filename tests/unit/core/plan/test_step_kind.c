@@ -64,10 +64,11 @@ static void planned_steps_agree_with_their_kind(void **state)
     struct plan_facts facts = plan_world_told;
     /* test_plan_leader.c has mirrors in back-off, and test_plan_relieve.c names a server. */
     bool is_seen[PLAN_KINDS] = {[DO_NUDGE] = true, [DO_RELIEVE] = true};
-    is_seen[DO_ADMIT] = true;       /* keep_names/subscribers.py */
-    is_seen[DO_END_PULLS] = true;   /* test_plan_evacuate.c */
-    is_seen[DO_RESIZE] = true;      /* test_plan_space.c */
-    is_seen[DO_APPLY_HOLES] = true; /* test_plan_holes.c */
+    is_seen[DO_ADMIT] = true;          /* keep_names/subscribers.py */
+    is_seen[DO_END_PULLS] = true;      /* test_plan_evacuate.c */
+    is_seen[DO_AWAIT_SOURCING] = true; /* likewise */
+    is_seen[DO_RESIZE] = true;         /* test_plan_space.c */
+    is_seen[DO_APPLY_HOLES] = true;    /* test_plan_holes.c */
     is_seen[DO_INTEREST] = is_seen[DO_DELETE_MIRROR] = is_seen[DO_HOME] = is_seen[DO_MOVE] =
         is_seen[DO_RENEW_TAIL] = is_seen[DO_AWAIT_MIRRORS] = true;     /* test_plan_relocate.c */
     is_seen[DO_HOLD] = is_seen[DO_CONFIGURE] = true;                   /* test_plan_reclaim.c */
