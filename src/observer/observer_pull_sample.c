@@ -6,7 +6,8 @@
  *         with the primary, and it sends no other that observer_pulls.c could see.
  * How:    each durable pull consumer gets a subscription of its own, which ends for the rest of a turn
  *         after a few requests. If there are too many consumers, they take turns.
- * Rules:  no wildcard: a pull from a consumer that does not exist must still get "no responders".
+ * Rules:  while it is subscribed, a pull that no server takes gets no "no responders". So there is no
+ *         wildcard, and an account whose clients all have timers is left alone.
  * Thread: the loop's, except for takes().
  * See:    pull_recorder.h; tests/integration/keep_names/fragile_loops.py
  */
@@ -23,6 +24,7 @@
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/model/names_mode.h"
 #include "farshore/core/views/view_account.h"
+#include "farshore/core/views/view_applications.h"
 #include "farshore/core/views/view_kept.h"
 #include "farshore/net/nats_listen.h"
 #include "job.h"
@@ -31,6 +33,7 @@
 /* Longer than the 30 s after which an idle client repeats its request, and no multiple of them. */
 constexpr int64_t TURN_NS = 47 * NS_PER_S;
 constexpr size_t CONSUMERS_MOST = 256;
+constexpr size_t ACCOUNTS_MOST = 64;
 constexpr unsigned REQUESTS_MOST = PULL_CONSUMER_ROWS; /* of one consumer in one turn */
 constexpr size_t SUBSCRIPTIONS_MOST =
     4096; /* a connection keeps a record of each until it is closed */
@@ -70,18 +73,43 @@ static bool takes(void *context, struct nats_conn *conn, const char *subject,
 
 /* ---- choosing the consumers, under the mutex ---- */
 
-static bool read_pulled(const struct model *model, size_t index, struct kept_consumer *out)
+/* The accounts that one pass over the consumers has looked up. Each lookup visits all applications. */
+struct accounts {
+    size_t count;
+    struct {
+        const char *key;
+        bool have_timers;
+    } rows[ACCOUNTS_MOST];
+};
+
+static bool have_timers(struct accounts *known, const struct model *model, const char *key)
+{
+    for (size_t i = 0; i < known->count; i++) {
+        if (text_equal(known->rows[i].key, key)) {
+            return known->rows[i].have_timers;
+        }
+    }
+    size_t at = known->count < ACCOUNTS_MOST ? known->count++ : 0;
+    known->rows[at].key = key;
+    return known->rows[at].have_timers = view_clients_have_timers(model, key);
+}
+
+/* True if the consumer is to be sampled. */
+static bool read_pulled(const struct model *model, size_t index, struct accounts *known,
+                        struct kept_consumer *out)
 {
     view_kept_consumer(model, index, out);
-    return out->raw != NULL && !json_has(json_span_text(out->raw), "deliver_subject") &&
+    return !have_timers(known, model, view_account_key(model, out->account)) && out->raw != NULL &&
+           !json_has(json_span_text(out->raw), "deliver_subject") &&
            !queue_is_own_consumer(out->consumer);
 }
 
 static bool has_pulled(const struct model *model)
 {
+    struct accounts known = {0};
     struct kept_consumer consumer;
     size_t at = 0;
-    while (at < view_kept_consumers(model) && !read_pulled(model, at, &consumer)) {
+    while (at < view_kept_consumers(model) && !read_pulled(model, at, &known, &consumer)) {
         at++;
     }
     return at < view_kept_consumers(model);
@@ -112,9 +140,10 @@ static void want(struct pull_sample *self, const struct model *model,
 static void want_this_turn(struct pull_sample *self, const struct model *model)
 {
     size_t total = view_kept_consumers(model), passed = 0;
+    struct accounts known = {0};
     for (size_t wanted = 0; passed < total && wanted < CONSUMERS_MOST; passed++) {
         struct kept_consumer consumer;
-        if (read_pulled(model, (self->first + passed) % total, &consumer)) {
+        if (read_pulled(model, (self->first + passed) % total, &known, &consumer)) {
             want(self, model, &consumer);
             wanted++;
         }

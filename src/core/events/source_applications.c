@@ -205,6 +205,7 @@ static const struct event_field client_fields[] = {
     KEY_TEXT("name", client.name),
     I64("count", client.count, UNIT_COUNT),
     I64("settled", client.settled, UNIT_COUNT),
+    BOOL("may_lack_timer", client.may_lack_timer),
 };
 
 static const struct event_field readers_fields[] = {
@@ -393,6 +394,7 @@ static const struct state_field application_columns[] = {
     COLUMN_ADDED("first_at_ns", first_at_ns, STATE_I64),
     COLUMN_ADDED("mirrors", mirrors, STATE_TEXT),
     COLUMN_ADDED("sources", sources, STATE_TEXT),
+    COLUMN_ADDED("may_lack_timer", may_lack_timer, STATE_BOOL),
 };
 #undef ROW
 

@@ -108,12 +108,25 @@ static void name_report(struct report *report)
     drop_pod_suffix(report->name);
 }
 
+/* Do the library's pull loops repeat a lost request by themselves? "python3" is nats-py, and "python" its successor. */
+static bool has_timers(const char *language)
+{
+    static const char *const languages[] = {"go",   "nats.js", "nats.deno", "nats.ws", "java",
+                                            "rust", "python3", ".NET",      "C"};
+    size_t at = 0;
+    while (at < ARRAY_COUNT(languages) && strcmp(language, languages[at]) != 0) {
+        at++;
+    }
+    return at < ARRAY_COUNT(languages);
+}
+
 static void count_report(struct client_census *census, struct report *report, int64_t now_ns)
 {
     name_report(report);
     struct census_client *client = take_client(census, report->account, report->name);
     if (client != NULL) {
         client->count++;
+        client->may_lack_timer = client->may_lack_timer || !has_timers(report->language);
         client->settled += wide_add(wide_count(report->start_ns), CENSUS_SETTLED_NS) <= now_ns;
     }
 }

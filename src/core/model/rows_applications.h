@@ -36,6 +36,7 @@ struct application_row {
     /* Of an edge: when it was first seen here. Of a total: when its newest edge was first seen anywhere. */
     int64_t first_at_ns;
     char *mirrors, *sources; /* of copies, at their usual count */
+    bool may_lack_timer;     /* of a client, when it was last seen */
 };
 
 /* When a region's applications of one kind were listed. */

@@ -11,6 +11,7 @@
 #include "core/util/line.h"
 #include "farshore/base/array.h"
 #include "farshore/base/duration.h"
+#include "farshore/base/text.h"
 #include "farshore/core/health/view_still_down.h"
 #include "farshore/core/util/name_fit.h"
 #include "farshore/core/util/wide.h"
@@ -275,4 +276,22 @@ enum severity view_applications_text(const struct model *model, int64_t names,
     uint32_t down = view_still_down(model, NULL);
     add_count(out, "; ", down, down == 1 ? " stream is still down" : " streams are still down");
     return down > 0 ? SEV_WARN : severity;
+}
+
+/* No server of a region reports the libraries behind an edge. */
+bool view_clients_have_timers(const struct model *model, const char *account_key)
+{
+    bool has_client = false;
+    for (uint32_t i = 0; i < model->applications.count; i++) {
+        const struct application_row *row = &model->applications.rows[i];
+        if (!text_equal(row->account_key, account_key)) {
+            continue;
+        }
+        enum application_kind kind = application_kind_of(row);
+        if (row->may_lack_timer || kind == APPLICATION_EDGE) {
+            return false;
+        }
+        has_client = has_client || kind == APPLICATION_CLIENT;
+    }
+    return has_client;
 }

@@ -65,12 +65,14 @@ static void emit_census(const struct feed_region *region, const struct client_ce
     const struct event_sink *sink = &region->feed->sink;
     for (size_t i = 0; i < census->count; i++) {
         const struct census_client *client = &census->clients[i];
-        sink->put(sink->context, &(struct event){.type = EVT_CLIENT,
-                                                 .u.client = {.cluster = region->name,
-                                                              .account_key = client->account,
-                                                              .name = client->name,
-                                                              .count = client->count,
-                                                              .settled = client->settled}});
+        sink->put(sink->context,
+                  &(struct event){.type = EVT_CLIENT,
+                                  .u.client = {.cluster = region->name,
+                                               .account_key = client->account,
+                                               .name = client->name,
+                                               .count = client->count,
+                                               .settled = client->settled,
+                                               .may_lack_timer = client->may_lack_timer}});
     }
     sink->put(sink->context,
               &(struct event){.type = EVT_APPLICATION_LIST,

@@ -3,6 +3,7 @@
 
 evacuated    Idle and busy loops, on a work queue, and on a consumer with one replica. No message comes twice.
 failed_over  Loops without a timer, alone and beside another client. Other loops pull while their consumers may not deliver yet.
+left_alone   The observer subscribes to an account's pull requests only once that has a client which may lack a timer.
 
 Usage: fragile_loops.py FARSHORE STOP_AT
 """
@@ -110,8 +111,18 @@ def failed_over(*programs):
         check_received([python], ["alone", "shared"], '"last"')
 
 
+def left_alone(*programs):
+    with Incident(*programs, servers=1, origins={"ORDERS": ORIGINS["ORDERS"]}) as site:
+        rust = start(site, "rust", ["consume:ORDERS:worker"])
+        site.pause(25)  # two rounds of the clients' list
+        check("with timers, nothing is sampled", not is_sampled(site, "worker"))
+        python = start(site, "core", ["consume:ORDERS:worker"])
+        retry("the sampling", lambda: time.sleep(1) or is_sampled(site, "worker"), 40)
+        check("no loop has ended", not find_ended(rust) and not find_ended(python))
+
+
 if __name__ == "__main__":
-    chosen = parts.select([evacuated, failed_over])
+    chosen = parts.select([evacuated, failed_over, left_alone])
     find_libraries()  # or skip
     if server_version() < (2, 15):
         print("two regions of three need nats-server 2.15: skipped")

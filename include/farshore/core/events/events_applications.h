@@ -35,7 +35,8 @@ struct evt_client {
     const char *account_key;
     const char *name;
     int64_t count;
-    int64_t settled; /* of them, those that are not short-lived */
+    int64_t settled;     /* of them, those that are not short-lived */
+    bool may_lack_timer; /* one has a library that is not known to repeat a lost pull request */
 };
 
 /* A stream's readers without a lasting name: the ordered or the ephemeral consumers that are in use on

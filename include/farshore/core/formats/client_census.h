@@ -24,6 +24,7 @@ struct census_client {
     char account[CONNECTION_NAME_BYTES]; /* its key */
     char name[CONNECTION_NAME_BYTES];    /* clean; "" only for the total of an account's edges */
     int64_t count, settled;
+    bool may_lack_timer; /* as in struct evt_client */
 };
 
 /* Zero it first. */

@@ -89,6 +89,9 @@ bool view_application(const struct model *model, size_t index, struct applicatio
 /* Iterate, worst first. *at starts at 0; false at the end. */
 bool view_application_next(const struct model *model, size_t *at, struct application_view *out);
 
+/* True if the account's clients are known, and all of them repeat a lost pull request by themselves. */
+bool view_clients_have_timers(const struct model *model, const char *account_key);
+
 #define APPLICATION_DETAIL_BYTES 96
 
 /* "not in use; 42 pending", "2 of 3 connected", "3 connected since 03:14:02Z" */

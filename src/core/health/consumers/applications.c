@@ -159,6 +159,7 @@ void applications_note_client(struct model *model, const struct evt_client *even
     const struct application_key key = {event->cluster, event->account_key, NULL, event->name};
     struct application_row *row = is_tracking(model) ? application_take(model, key) : NULL;
     if (row != NULL) {
+        row->may_lack_timer = event->may_lack_timer;
         applications_note_use(model, row, event->count, event->settled);
     }
 }
