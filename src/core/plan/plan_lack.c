@@ -7,6 +7,7 @@
 
 #include "core/plan/logins/plan_accounts.h"
 #include "core/plan/promotion/plan_unseen.h"
+#include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/stream_ref.h"
 
 /* ---- names ---- */
@@ -96,6 +97,20 @@ static const char *lack_after_failover(const struct plan_ctx *ctx, const struct 
                                             : plan_obstacle_of_return(ctx, stream, raws);
 }
 
+/* As in a failover, a bucket loses its name only if --streams asks for that. */
+static const char *obstacle_of_live_move(const struct plan_ctx *ctx,
+                                         const struct plan_stream *stream,
+                                         const struct plan_raws *raws)
+{
+    bool gets_name_back = strstr(stream->origin, stream->mirror) != NULL;
+    if (stream_is_bucket(stream->origin) && !gets_name_back && !plan_spans_domains(stream) &&
+        ctx->request->stream_count == 0) {
+        return "it is a bucket, which only works under its own name: add --keep-names, or leave "
+               "it out with --except";
+    }
+    return plan_obstacle_of_move(stream, raws);
+}
+
 const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                     const struct plan_raws *raws)
 {
@@ -142,7 +157,7 @@ const char *plan_obstacle_of_stream(const struct plan_ctx *ctx, const struct pla
     if (verb_has(ctx->request->verb, VERB_PROMOTES) && !stream->is_promoted) {
         const char *lack = lack_of_mirror(ctx, stream, raws);
         bool is_live_move = lack == NULL && verb_has(ctx->request->verb, VERB_MOVES_LIVE);
-        lack = is_live_move ? plan_obstacle_of_move(stream, raws) : lack;
+        lack = is_live_move ? obstacle_of_live_move(ctx, stream, raws) : lack;
         return is_live_move && lack == NULL ? plan_obstacle_of_consumers(ctx, stream) : lack;
     }
     return NULL;

@@ -150,6 +150,39 @@ static void what_a_mirror_cannot_go_on_with_stays(void **state)
     plan_world_begin("2.15.2", 7);
 }
 
+static bool can_switch_over(const char *origin, const char *mirror, bool is_named)
+{
+    const struct plan_consumer lists[] = {ASKED("COPY"), ASKED("KV_B"), ASKED("KV_B_MIRROR"),
+                                          ASKED("OBJ_B")};
+    const struct plan_facts facts = {.consumers = lists, .consumer_count = 4};
+    const struct plan_request request = {
+        .verb = VERB_SWITCHOVER, .streams = &origin, .stream_count = is_named ? 1 : 0};
+    plan_world_begin("2.15.2", 7);
+    struct event events[] = {world_stream("APP", origin, 0, 10), world_stream("APP", mirror, 3, 10),
+                             world_mirror("APP", mirror, origin, WORLD_MS)};
+    for (size_t i = 0; i < 3; i++) {
+        world_post(&world, &events[i]);
+    }
+    plan_world_config(origin, "rg1-n1", NULL, "$KV.B.>", "{\"subjects\":[\"$KV.B.>\"]}");
+    plan_world_config(mirror, "rg2-n1", origin, NULL, "{\"mirror\":{}}");
+    struct plan *plan = plan_make(world.model, &facts, &request, alloc_heap());
+    const char *lack = plan_find_stream(plan, "APP", origin)->lack;
+    if (lack != NULL && strstr(lack, "it is a bucket") == NULL) {
+        fail_msg("%s: %s", origin, lack);
+    }
+    plan_destroy(plan);
+    world_end(&world);
+    return lack == NULL;
+}
+
+static void a_bucket_loses_its_name_only_on_request(void **)
+{
+    assert_false(can_switch_over("KV_B", "KV_B_MIRROR", false));
+    assert_false(can_switch_over("OBJ_B", "COPY", false));
+    assert_true(can_switch_over("KV_B", "KV_B_MIRROR", true));
+    assert_true(can_switch_over("KV_B_MIRROR", "KV_B", false));
+}
+
 static void nothing_comes_home_that_never_left(void **state)
 {
     (void)state;
@@ -363,6 +396,7 @@ int main(void)
         cmocka_unit_test_teardown(an_old_origin_mirrors_its_successor, plan_world_end),
         cmocka_unit_test_teardown(what_no_mirror_may_have_moves_along, plan_world_end),
         cmocka_unit_test_teardown(what_a_mirror_cannot_go_on_with_stays, plan_world_end),
+        cmocka_unit_test(a_bucket_loses_its_name_only_on_request),
         cmocka_unit_test(from_2_15_on_a_demote_saves_a_stream_in_memory_too),
         cmocka_unit_test_teardown(before_2_12_a_stream_in_memory_can_only_be_demoted,
                                   plan_world_end),
