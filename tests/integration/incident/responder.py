@@ -256,7 +256,8 @@ class Responder:
             self.site.note("the writes to streams with one replica are paused, as G37 asks")
             workload.switch("paused", True)
         # Before 2.12, a promotion deletes and restores the stream, and a pod would create it in between (G66).
-        if moves_single or any((row.get("reason") or {}).get("kind") == "restore-gap" for row in findings):
+        # On 2.12, its declaration can reset a consumer whose stream is being scaled up.
+        if moves_single or any((row.get("reason") or {}).get("kind") in ("restore-gap", "scaling") for row in findings):
             self.site.note("the pods are stopped, as the plan asks")
             self.stopped_pods += workload.names("pod")
             workload.kill("pod")

@@ -10,6 +10,7 @@
 #include <string.h>
 
 #include "core/guards/guard_impl.h"
+#include "core/util/versions.h"
 #include "farshore/base/array.h"
 #include "farshore/core/formats/placement.h"
 #include "farshore/core/formats/setting_compare.h"
@@ -224,9 +225,32 @@ static void note_restore_gap(struct guard_ctx *ctx)
     guard_day(ctx)->remedy = "upgrade to nats-server 2.12, or " BIND;
 }
 
+/* Such a copy begins with one replica, and is scaled up with its consumers (step_clone.c). */
+static bool scales_consumers(const struct plan_stream *stream)
+{
+    struct json_list consumers = json_list(json_span_text(stream->record), "consumers");
+    return stream->recipe == RECIPE_IN_PLACE && stream->naming.replicas > 1 &&
+           json_list_object(&consumers);
+}
+
+/* A restore with all replicas is no way out: the same declarations then end 2.12.15's process. */
+static void note_scaling(struct guard_ctx *ctx)
+{
+    uint32_t from = model_find_region(ctx->model, ctx->plan->from);
+    if (versions_all_from(ctx->model, from, 2, 14, 0) != TRI_NO) {
+        return;
+    }
+    FIND_REASON(ctx, "scaling", NULL, NULL, GUARD_GO, 0,
+                "on nats-server 2.12, a consumer that an application declares during the run can "
+                "go back to the first message, or keep only one replica");
+    guard_set_note(ctx);
+    SET_REMEDY(ctx, "Stop the applications that declare consumers until the run has ended.");
+    guard_day(ctx)->remedy = "upgrade to nats-server 2.14, or let applications bind to consumers";
+}
+
 static void check_declarations(struct guard_ctx *ctx)
 {
-    bool has_gap = false;
+    bool has_gap = false, has_scaling = false;
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
         const struct plan_stream *stream = &ctx->plan->streams[i];
         const struct plan_naming *naming = &stream->naming;
@@ -244,10 +268,14 @@ static void check_declarations(struct guard_ctx *ctx)
         if (plan_has_steps(stream, STEPS_MIRROR) && naming->emptied == EMPTY_NOT_CHOSEN) {
             find_sources(ctx, stream, config);
             has_gap = has_gap || stream->recipe == RECIPE_RESTORE;
+            has_scaling = has_scaling || scales_consumers(stream);
         }
     }
     if (has_gap) {
         note_restore_gap(ctx);
+    }
+    if (has_scaling) {
+        note_scaling(ctx);
     }
 }
 
@@ -262,6 +290,6 @@ const struct guard guard_declarations = {
     .go =
         "Every stream that keeps its name ends with its owner's config. Nothing is reported then.",
     .note = "A stream cannot, and the finding names the call that fails. Or an application's "
-            "declaration would stop the run. See "
+            "declaration would stop the run, or reset a consumer. See "
             "[Clients](clients.md#declarations-that-fail-after-a-failover).",
 };

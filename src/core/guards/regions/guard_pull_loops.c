@@ -56,7 +56,8 @@ static void check_pull_loops(struct guard_ctx *ctx)
     if (is_any) {
         FIND_REASON(ctx, "nats-c", NULL, NULL, GUARD_GO, 0,
                     "js_PullSubscribeAsync of nats.c ends at any change of its consumer's leader, "
-                    "and so at this run");
+                    "and so at this run. The loops of async-nats and nats.net can end if they pull "
+                    "through another account's import");
         guard_set_note(ctx);
     }
 }
@@ -72,5 +73,5 @@ const struct guard guard_pull_loops = {
     .note = "The run ends [the loops of the named "
             "libraries](../guide/applications.md#client-libraries): "
             "those of nats.c on any stream, and those of async-nats and nats.net on a stream with "
-            "one replica.",
+            "one replica or through an import.",
 };

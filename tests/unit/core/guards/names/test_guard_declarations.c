@@ -116,6 +116,17 @@ static void before_2_12_any_declaration_can_stop_the_run(void **state)
     expect_note("names", "restore-gap", "can create it empty", "upgrade to nats-server 2.12");
 }
 
+static void on_2_12_a_declaration_can_reset_a_consumer(void **)
+{
+    post_config("AGENTESE", NULL, CONFIG("\"num_replicas\":3"));
+    post_consumer("worker", 1014, "{\"durable_name\":\"worker\"}");
+    assert_null(shown("names", "scaling"));
+    post_version("rg2-n1", "rg2", "2.12.15");
+    expect_note("names", "scaling", "back to the first message", "upgrade to nats-server 2.14");
+    post_config("AGENTESE", NULL, CONFIG("\"num_replicas\":1"));
+    assert_null(shown("names", "scaling"));
+}
+
 static void an_adapted_consumer_is_named_once(void **state)
 {
     (void)state;
@@ -164,6 +175,7 @@ int main(void)
         TEST(a_stream_above_its_own_limit_warns),
         TEST(a_stream_with_only_sources_can_stop_the_run),
         TEST(before_2_12_any_declaration_can_stop_the_run),
+        TEST(on_2_12_a_declaration_can_reset_a_consumer),
         TEST(an_adapted_consumer_is_named_once),
         TEST(a_bucket_is_declared_by_its_own_calls),
         TEST(before_2_11_a_bucket_with_one_replica_may_not_be_copied),

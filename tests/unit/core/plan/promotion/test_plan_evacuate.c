@@ -263,6 +263,7 @@ static void the_plan_names_the_pull_consumers_whose_requests_cannot_be_dropped(v
     (void)state;
     make(VERB_EVACUATE);
     expect("G77", GUARD_GO, "js_PullSubscribeAsync");
+    expect("G77", GUARD_GO, "another account's import");
     assert_null(strstr(finding("G77")->text, "agents"));
     plan_world_config("AGENTESE", "rg1-n1", NULL, "agentese.>",
                       "{\"name\":\"AGENTESE\",\"subjects\":[\"agentese.>\"],\"num_replicas\":1}");
@@ -270,6 +271,25 @@ static void the_plan_names_the_pull_consumers_whose_requests_cannot_be_dropped(v
     expect("G77", GUARD_GO, "AGENTESE has one replica");
     expect("G77", GUARD_GO, "agents");
     assert_true(finding("G77")->is_note);
+}
+
+static void a_source_is_deleted_after_the_promotion_of_what_sources_it(void **)
+{
+    struct event sourcing = {
+        .type = EVT_STREAM_CONFIG,
+        .u.stream_config = {.server = "rg1-n1",
+                            .cluster = "rg1",
+                            .account = "APP",
+                            .stream = "EVENTS",
+                            .subjects = "events.*",
+                            .sources = "[{\"name\":\"AGENTESE\"}]",
+                            .raw = "{\"name\":\"EVENTS\",\"subjects\":[\"events.*\"],"
+                                   "\"sources\":[{\"name\":\"AGENTESE\"}]}"}};
+    world_post(&world, &sourcing);
+    make(VERB_EVACUATE);
+    expect_order(TEXT_PARTS("promote.EVENTS", "await-sourcing.AGENTESE.EVENTS",
+                            "await-pulls.AGENTESE", "erase.AGENTESE"));
+    assert_null(strstr(plan_world_ids(plan), "await-sourcing.EVENTS"));
 }
 
 static void a_working_origin_whose_mirror_has_stalled_is_a_stop_with_its_loss(void **state)
@@ -416,6 +436,7 @@ int main(void)
         TEST(replicas_that_only_farshore_reaches_stop_the_run),
         TEST(the_loss_is_unrecoverable_without_the_living_servers_watcher),
         TEST(the_plan_after_a_stalled_drain_states_only_that_loss),
+        TEST(a_source_is_deleted_after_the_promotion_of_what_sources_it),
         TEST(a_working_origin_whose_mirror_has_stalled_is_a_stop_with_its_loss),
         TEST(a_running_server_that_the_leader_does_not_hear_is_a_stop),
         TEST(the_loss_of_a_silent_quorum_grows_while_its_region_responds),
