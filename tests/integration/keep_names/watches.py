@@ -83,12 +83,14 @@ def unwatched(site):
     check_copying(site, "KV_LISTED")
     refusal = re.compile("max ack pending|BadRequestError")  # nats.py's error is reported without its text
     retry("a refusal in each library", lambda: all(refusal.search(str(apps.results())) for apps in listers), 60)
+    # A listing can miss a key that is overwritten meanwhile, as by `newest`. A new key makes that step needless.
+    site.publish("$KV.LISTED.late", ["late"])
     hold.release()
-    check("the run is DONE", run.wait().code == DONE, run.text)
+    check("the run is DONE", run.wait().code == DONE and "no message had to move" in run.text, run.text)
     retry("a listing in each library", lambda: all(apps.ids(client)[1:] for apps in listers))
     for apps in listers:
         apps.stop()
-        check("each listing had all keys", set(apps.ids(client)[1:]) == {str(KEYS)}, apps.ids(client))
+        check("each listing had all keys", set(apps.ids(client)[1:]) == {str(KEYS + 1)}, apps.ids(client))
     check("the bucket has no consumer limits", not site.info("KV_LISTED")["config"].get("consumer_limits"))
 
 
