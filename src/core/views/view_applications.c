@@ -284,7 +284,7 @@ bool view_clients_have_timers(const struct model *model, const char *account_key
     bool has_client = false;
     for (uint32_t i = 0; i < model->applications.count; i++) {
         const struct application_row *row = &model->applications.rows[i];
-        if (!text_equal(row->account_key, account_key)) {
+        if (row->count == 0 || !text_equal(row->account_key, account_key)) {
             continue;
         }
         enum application_kind kind = application_kind_of(row);

@@ -3,7 +3,7 @@
 
 evacuated    Idle and busy loops, on a work queue, and on a consumer with one replica. No message comes twice.
 failed_over  Loops without a timer, alone and beside another client. Other loops pull while their consumers may not deliver yet.
-left_alone   The observer subscribes to an account's pull requests only once that has a client which may lack a timer.
+left_alone   The observer subscribes to an account's pull requests only while that has a client which may lack a timer.
 
 Usage: fragile_loops.py FARSHORE STOP_AT
 """
@@ -114,10 +114,11 @@ def failed_over(*programs):
 def left_alone(*programs):
     with Incident(*programs, servers=1, origins={"ORDERS": ORIGINS["ORDERS"]}) as site:
         rust = start(site, "rust", ["consume:ORDERS:worker"])
-        site.pause(25)  # two rounds of the clients' list
-        check("with timers, nothing is sampled", not is_sampled(site, "worker"))
-        python = start(site, "core", ["consume:ORDERS:worker"])
         retry("the sampling", lambda: time.sleep(1) or is_sampled(site, "worker"), 40)
+        site.link.close()  # the test's own connection names no library
+        retry("the end of the sampling", lambda: time.sleep(1) or not is_sampled(site, "worker"), 90)
+        python = start(site, "core", ["consume:ORDERS:worker"])
+        retry("the sampling for Python", lambda: time.sleep(1) or is_sampled(site, "worker"), 40)
         check("no loop has ended", not find_ended(rust) and not find_ended(python))
 
 
