@@ -462,6 +462,15 @@ static void put_progress(struct stream_export *export, struct json_out *json)
     tail_gaps_put(&gaps, json);
 }
 
+static uint64_t last_term(const struct stream_export *export)
+{
+    uint64_t term = 0;
+    for (size_t i = 0; i < export->group_count; i++) {
+        term = export->groups[i].log.term > term ? export->groups[i].log.term : term;
+    }
+    return term;
+}
+
 static void write_stream(struct stream_export *export)
 {
     struct json_span config = json_span_buf(&export->config);
@@ -481,6 +490,7 @@ static void write_stream(struct stream_export *export)
     json_uint(&json, "first_seq", export->first_seq);
     json_uint(&json, "last_seq", export->last_seq);
     json_uint(&json, "stored_seq", export->stored.last_seq);
+    json_uint(&json, "term", last_term(export));
     json_uint(&json, "replicas", json_u64(config, "num_replicas"));
     put_progress(export, &json);
     end_line(export, &json);

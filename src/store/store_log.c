@@ -247,9 +247,10 @@ static enum fs_status run_pass(struct store_log *log, const char *folder, const 
 enum fs_status store_log_survey(struct store_log *log, const char *folder, const char *group,
                                 const char *key, struct err *err)
 {
-    log->anchor_position = log->anchor_refused = 0;
-    return run_pass(log, folder, group, key,
-                    (struct store_raft_visitor){.take = survey_entry, .context = log}, err);
+    const struct store_raft_visitor visitor = {
+        .take = survey_entry, .context = log, .term = &log->term};
+    log->anchor_position = log->anchor_refused = log->term = 0;
+    return run_pass(log, folder, group, key, visitor, err);
 }
 
 enum fs_status store_log_replay(struct store_log *log, const char *folder, const char *group,

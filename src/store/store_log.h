@@ -23,6 +23,7 @@ struct store_log {
     /* store_log_survey() sets these. */
     uint64_t anchor_position; /* how many messages of the log end with the anchor; 0 not found */
     uint64_t anchor_refused;
+    uint64_t term; /* of the log's last entry */
 
     /* The state of one pass. */
     uint64_t position;

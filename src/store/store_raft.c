@@ -26,6 +26,13 @@ struct raft_walk {
     bool is_malformed;
 };
 
+static void take_term(const struct raft_walk *walk, uint64_t term)
+{
+    if (walk->visitor.term != NULL && term > *walk->visitor.term) {
+        *walk->visitor.term = term;
+    }
+}
+
 static void take_append(void *context, const struct store_record *record)
 {
     struct raft_walk *walk = context;
@@ -34,7 +41,9 @@ static void take_append(void *context, const struct store_record *record)
         return;
     }
     struct store_bytes in = record->body;
-    (void)store_take(&in, 40);
+    (void)store_take(&in, 8);
+    take_term(walk, store_take_number(&in, 8));
+    (void)store_take(&in, 24);
     for (uint64_t left = store_take_number(&in, 2); left > 0 && !in.has_failed; left--) {
         struct store_bytes entry = store_take_sized(&in, 4);
         uint64_t type = store_take_number(&entry, 1);
@@ -50,7 +59,7 @@ static void take_append(void *context, const struct store_record *record)
 
 static bool take_snapshot(struct raft_walk *walk, struct store_bytes in)
 {
-    (void)store_take(&in, 8);
+    take_term(walk, store_take_number(&in, 8));
     walk->snapshot_index = store_take_number(&in, 8);
     (void)store_take_sized(&in, 4);
     return !in.has_failed && walk->visitor.take(walk->visitor.context, STORE_ENTRY_SNAPSHOT, in);

@@ -35,6 +35,7 @@ struct store_raft_visitor {
     void *context;
     bool wants_history;                  /* also the log entries that a snapshot already covers */
     const struct store_summary *summary; /* gets the progress; may be NULL */
+    uint64_t *term; /* is raised to that of the newest snapshot or entry; may be NULL */
 };
 
 /*

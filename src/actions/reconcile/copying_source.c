@@ -10,6 +10,7 @@
 #include "farshore/base/text.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/formats/stream_info.h"
+#include "farshore/core/plan/plan_recovery.h"
 #include "farshore/core/util/small_json.h"
 #include "refused_stream.h"
 
@@ -149,7 +150,7 @@ struct stream_state copying_imported(const struct copying *copying)
     struct stream_state state = {0};
     for (struct json_list list = json_list(json_span_text(copying->options.imports), "");
          json_list_object(&list);) {
-        uint64_t last_seq = json_u64(list.item, "last_seq");
+        uint64_t last_seq = plan_import_read_until(list.item);
         state.last_seq = last_seq > state.last_seq ? last_seq : state.last_seq;
         state.messages++; /* only a hint for the index, which grows */
     }
@@ -214,7 +215,7 @@ enum fs_status copying_read_heads(struct copying *copying, struct err *err)
         struct json_span head = import_reader_head(reader.files, i);
         struct tail_gaps gaps;
         (void)tail_gaps_read(folders.item, &gaps);
-        tail_record_add_import(&all, json_u64(folders.item, "last_seq"), &gaps);
+        tail_record_add_import(&all, plan_import_read_until(folders.item), &gaps);
         for (struct json_list rows = json_list(head, key); json_list_object(&rows);) {
             json_raw_span(&out, NULL, rows.item);
         }

@@ -2,8 +2,8 @@
  * import_file.c - parse files of `farshore gate export`, and merge the folders of a stream's replicas.
  *
  * Rules: subjects and headers are sent to a server again, so none may contain a line break.
- *        If two replicas have different messages under one sequence, the later one counts: the
- *        earlier one was a Raft entry that a new leader replaced.
+ *        Two replicas may have different messages under one sequence, because a leader that is cut
+ *        off goes on logging. As in Raft, what is committed counts, and otherwise the later term.
  * See:   import_file.h; include/farshore/actions/tail_import.h;
  *        tests/unit/actions/reconcile/test_import_file.c
  */
@@ -147,6 +147,8 @@ static enum fs_status take_head(struct cursor *cursor, struct json_span json, st
 {
     struct plan_import *head = &cursor->head;
     head->id = json_u64(json, "id");
+    head->stored_seq = json_u64(json, json_has(json, "stored_seq") ? "stored_seq" : "last_seq");
+    head->term = json_u64(json, "term");
     head->finished.by_any = wide_signed(json_u64(json, "finished.by_any"));
     head->finished.by_all = wide_signed(json_u64(json, "finished.by_all"));
     head->finished.consumers = wide_signed(json_u64(json, "finished.consumers"));
@@ -506,10 +508,27 @@ void import_reader_close(struct import_reader *reader)
     free(reader);
 }
 
+/* Is the current message of `one` to be read before that of `other`, or in its place? */
+static bool precedes(const struct cursor *one, const struct cursor *other)
+{
+    uint64_t seq = one->message.seq;
+    bool is_stored = seq <= one->head.stored_seq;
+    if (seq != other->message.seq) {
+        return seq < other->message.seq;
+    }
+    if (is_stored != (seq <= other->head.stored_seq)) {
+        return is_stored;
+    }
+    if (one->head.term != other->head.term && one->head.term > 0 && other->head.term > 0) {
+        return one->head.term > other->head.term;
+    }
+    return one->message.at_ns > other->message.at_ns;
+}
+
 enum fs_status import_reader_next(struct import_reader *reader, struct stream_message *out,
                                   struct err *err)
 {
-    const struct stream_message *next = NULL;
+    const struct cursor *next = NULL;
     for (size_t i = 0; i < reader->count; i++) {
         struct folder *folder = &reader->folders[i];
         const struct stream_message *message = &folder->cursor.message;
@@ -520,15 +539,14 @@ enum fs_status import_reader_next(struct import_reader *reader, struct stream_me
             }
             folder->is_over = status == ST_END;
         }
-        if (!folder->is_over && (next == NULL || message->seq < next->seq ||
-                                 (message->seq == next->seq && message->at_ns > next->at_ns))) {
-            next = message;
+        if (!folder->is_over && (next == NULL || precedes(&folder->cursor, next))) {
+            next = &folder->cursor;
         }
     }
-    if (next == NULL || next->seq > reader->last) {
+    if (next == NULL || next->message.seq > reader->last) {
         return ST_END;
     }
-    reader->seq = next->seq;
-    *out = *next;
+    reader->seq = next->message.seq;
+    *out = next->message;
     return ST_OK;
 }

@@ -202,6 +202,7 @@ def check_faults(world, store, key, ledger):
     _, heads, streams = export(world, store, key)
     expect(f"{store.name}: the cut block lacks messages",
            heads["SHAPED3"]["stored_seq"] == 7 < heads["SHAPED3"]["last_seq"], heads["SHAPED3"])
+    expect(f"{store.name}: the head has the log's term", 0 < heads["SHAPED3"]["term"] < 100, heads["SHAPED3"])
     compare(f"{store.name}: the Raft log supplies them", streams["SHAPED3"], ledger.streams["SHAPED3"])
     if key:
         for wrong in (None, "wrong"):

@@ -47,6 +47,8 @@ struct plan_import {
     int64_t created_ns; /* UTC, of the stream on that server */
     int64_t newest_ns;  /* UTC, of its newest message; 0 if it has none */
     uint64_t after_seq, last_seq, replicas;
+    uint64_t stored_seq; /* the later messages are only in its Raft log, and may be uncommitted */
+    uint64_t term;       /* of that log's last entry; 0 in an older export */
     const char *server, *stamp; /* the watcher's server, and the folder's name; NULL in a file */
     uint64_t id;                /* the same wherever this folder appears; 0 in an older export */
     uint64_t messages;          /* that its export has */
@@ -54,6 +56,9 @@ struct plan_import {
     struct tail_gaps gaps;
     struct plan_finished finished;
 };
+
+/* Up to which sequence a run reads this element of PLAN_IMPORTS. */
+uint64_t plan_import_read_until(struct json_span folder);
 
 /* Write the members that say where an element of PLAN_IMPORTS is. */
 void plan_import_put_source(const struct plan_import *folder, struct json_out *out);

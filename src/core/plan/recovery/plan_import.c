@@ -47,6 +47,11 @@ void plan_import_put_source(const struct plan_import *folder, struct json_out *o
     }
 }
 
+uint64_t plan_import_read_until(struct json_span folder)
+{
+    return json_u64(folder, json_has(folder, "read_until") ? "read_until" : "last_seq");
+}
+
 static bool is_same_member(struct json_span a, struct json_span b, const char *key)
 {
     struct json_span first = json_get(a, key), second = json_get(b, key);

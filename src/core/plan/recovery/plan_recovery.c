@@ -154,6 +154,30 @@ static uint64_t count_unreplicated(const struct tail_record *record,
     return folder->messages < later ? folder->messages : later;
 }
 
+static uint64_t count_folders(struct plan_ctx *ctx, const struct plan_stream *stream,
+                              const struct tail *tail)
+{
+    const struct plan_import *folder = NULL;
+    uint64_t count = 0;
+    for (size_t i = 0; (folder = plan_import_at(ctx, i)) != NULL; i++) {
+        count += is_of(folder, stream) && find_mismatch(ctx, stream, tail, folder) == NULL ? 1 : 0;
+    }
+    return count;
+}
+
+/*
+ * A copy stands for its sequence from then on, but the missing replicas may have committed another
+ * message in the place of a logged one. So that waits for a majority of the folders, or for the way
+ * home. A watcher's folder is read again then, unlike a file.
+ */
+static uint64_t find_last_read(const struct plan *plan, const struct plan_import *folder,
+                               uint64_t folder_count)
+{
+    bool waits = plan->verb == VERB_RECONCILE && folder->server != NULL &&
+                 2 * folder_count <= folder->replicas && folder->stored_seq < folder->last_seq;
+    return waits ? folder->stored_seq : folder->last_seq;
+}
+
 /* List the stream's folders as a JSON array, and add what they cover to the record. */
 static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *stream,
                                 struct tail *tail, uint64_t *count)
@@ -169,6 +193,7 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         !(plan_continues(stream) && stream->earlier.mirror.presence == MOVE_ABSENT);
     const struct plan_import *folder = NULL;
     const char *last_source = NULL;
+    uint64_t folder_count = count_folders(ctx, stream, tail);
     json_open(&out, NULL, '[');
     for (size_t i = 0; (folder = plan_import_at(ctx, i)) != NULL; i++) {
         if (!is_of(folder, stream) || (folder->server != NULL && !asks_watchers)) {
@@ -182,6 +207,10 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         json_open(&out, NULL, '{');
         plan_import_put_source(folder, &out);
         json_uint(&out, "last_seq", folder->last_seq);
+        uint64_t last_read = find_last_read(ctx->plan, folder, folder_count);
+        if (last_read < folder->last_seq) {
+            json_uint(&out, "read_until", last_read);
+        }
         json_uint(&out, "replicas", folder->replicas);
         if (folder->gaps.count > 0 || folder->gaps.is_open) {
             tail_gaps_put(&folder->gaps, &out);
@@ -203,7 +232,7 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         add_finished(&tail->finished, folder);
         uint64_t watched = folder->server != NULL ? count_unreplicated(record, folder) : 0;
         tail->most_watched = watched > tail->most_watched ? watched : tail->most_watched;
-        tail_record_add_import(record, folder->last_seq, &folder->gaps);
+        tail_record_add_import(record, last_read, &folder->gaps);
     }
     json_close(&out, ']');
     *count = tail_record_add_replicas(record, json_span_buf(&text));

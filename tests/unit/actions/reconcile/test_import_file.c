@@ -168,6 +168,32 @@ static void replicas_are_merged_in_order(void **state)
     import_reader_close(reader);
 }
 
+/* The first letter of the subject that is read for sequence 11. */
+static char read_winner(const char *folders)
+{
+    struct import_reader *reader = NULL;
+    struct stream_message message;
+    assert_int_equal(add(folders), ST_OK);
+    assert_int_equal(open_both(&reader), ST_OK);
+    assert_int_equal(import_reader_next(reader, &message, &err), ST_OK);
+    char letter = message.subject[0];
+    import_reader_close(reader);
+    return letter;
+}
+
+#define WITH_11(more, second, subject) HEAD_WITH(more ",") MESSAGE(11, second, subject) END(1)
+
+static void a_later_write_of_a_leader_that_was_cut_off_does_not_count(void **)
+{
+#define LONELY WITH_11("\"stored_seq\":10,\"term\":1", 9, "lonely")
+#define STORED WITH_11("\"stored_seq\":11", 2, "stored")
+#define ELECTED WITH_11("\"stored_seq\":10,\"term\":2", 2, "elected")
+    assert_int_equal(read_winner(LONELY STORED), 's');
+    assert_int_equal(read_winner(STORED LONELY), 's');
+    assert_int_equal(read_winner(LONELY ELECTED), 'e');
+    assert_int_equal(read_winner(ELECTED LONELY), 'e');
+}
+
 static void joined_exports_and_empty_files_are_accepted(void **state)
 {
     (void)state;
@@ -288,6 +314,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(a_fetched_folder_must_be_the_one_that_was_planned, begin,
                                         end),
         cmocka_unit_test_setup_teardown(replicas_are_merged_in_order, begin, end),
+        cmocka_unit_test_setup_teardown(a_later_write_of_a_leader_that_was_cut_off_does_not_count,
+                                        begin, end),
         cmocka_unit_test_setup_teardown(joined_exports_and_empty_files_are_accepted, begin, end),
         cmocka_unit_test_setup_teardown(a_marked_encoding_is_read_again_by_offset, begin, end),
         cmocka_unit_test_setup_teardown(no_encoding_is_guessed, begin, end),

@@ -614,6 +614,28 @@ static void the_bound_of_a_watchers_folder_leaves_out_replicated_messages(void *
     assert_string_equal(plan_step_value(plan->steps, "most_watched"), "2");
 }
 
+/* The last sequence that the plan reads of its first folder, if so many watchers have theirs. */
+static uint64_t read_until(enum plan_verb verb, size_t watchers)
+{
+    const struct plan_import folders[] = {WATCHED("n1", .id = 1, .stored_seq = 8),
+                                          WATCHED("n2", .id = 2, .stored_seq = 8)};
+    struct plan_facts facts = plan_world_told;
+    facts.watched = (struct plan_watched){.folders = folders, .count = watchers};
+    make_from(&(struct plan_request){.verb = verb}, &facts);
+    const char *imports = plan_step_value(plan_world_step(plan, "import.JOBS"), PLAN_IMPORTS);
+    struct json_list list = json_list(json_span_text(imports), "");
+    assert_true(json_list_object(&list));
+    return plan_import_read_until(list.item);
+}
+
+static void logged_messages_wait_for_a_majority_of_the_folders_or_the_way_home(void **)
+{
+    put_pair(RG2, JOBS(IN_RG2), RG2, RECORDED("true"));
+    assert_int_equal(read_until(VERB_RECONCILE, 1), 8);
+    assert_int_equal(read_until(VERB_RECONCILE, 2), 10);
+    assert_int_equal(read_until(VERB_DEMOTE, 1), 10);
+}
+
 static void a_replica_counts_once_whether_a_watcher_or_a_file_has_it(void **state)
 {
     (void)state;
@@ -1393,6 +1415,7 @@ int main(void)
         TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
         TEST(an_empty_file_is_named_and_proves_nothing),
         TEST(the_bound_of_a_watchers_folder_leaves_out_replicated_messages),
+        TEST(logged_messages_wait_for_a_majority_of_the_folders_or_the_way_home),
         TEST(a_replica_counts_once_whether_a_watcher_or_a_file_has_it),
         TEST(a_bucket_s_folder_with_a_write_after_the_failover_means_two_writers),
         TEST(the_watchers_folders_are_not_imported_a_second_time),
