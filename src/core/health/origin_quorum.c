@@ -60,12 +60,54 @@ static bool has_replica_on(const struct stream_row *row, const char *server)
     return false;
 }
 
-struct origin_quorum origin_quorum_of(const struct model *model, const struct stream_row *origin)
+static int64_t count_replicas(const struct stream_row *origin)
 {
     int64_t replicas = wide_signed(json_u64(json_span_text(origin->raw_config), "num_replicas"));
+    return wide_later(replicas > 0 ? replicas : origin->replicas, 1);
+}
+
+static bool knows_members(const struct stream_row *origin)
+{
+    return origin->raft != NULL || origin->sole_server != NULL;
+}
+
+/* NEVER also for a server that has none of the origin's replicas. */
+static int64_t replica_seen_ns(const struct model *model, const struct stream_row *origin,
+                               uint32_t server)
+{
+    const struct server_row *row = &model->servers[server];
+    bool knows_all = knows_members(origin) && !has_replica_on(origin, "?");
+    bool is_replica = is_member_in(model, server, origin->region) &&
+                      (!knows_all || has_replica_on(origin, row->name));
+    return is_replica ? judge_last_answer(model, row) : NEVER;
+}
+
+int64_t origin_quorum_unseen_since(const struct model *model, const struct stream_row *origin)
+{
+    int64_t since_ns = NEVER, replicas = count_replicas(origin);
+    for (int64_t unseen = 0; 2 * unseen <= replicas;) {
+        int64_t next_ns = INT64_MAX, count = 0;
+        for (uint32_t i = 0; i < model->server_count; i++) {
+            int64_t seen_ns = replica_seen_ns(model, origin, i);
+            if (seen_ns > since_ns && seen_ns <= next_ns) {
+                count = seen_ns == next_ns ? count + 1 : 1;
+                next_ns = seen_ns;
+            }
+        }
+        if (count == 0) {
+            return NEVER;
+        }
+        since_ns = next_ns;
+        unseen += count;
+    }
+    return since_ns;
+}
+
+struct origin_quorum origin_quorum_of(const struct model *model, const struct stream_row *origin)
+{
+    int64_t replicas = count_replicas(origin);
     int64_t silent_servers = 0, responding = 0, disabled = 0;
-    bool are_members_known = origin->raft != NULL || origin->sole_server != NULL;
-    replicas = wide_later(replicas > 0 ? replicas : origin->replicas, 1);
+    bool are_members_known = knows_members(origin);
     for (uint32_t i = 0; i < model->server_count; i++) {
         const struct server_row *server = &model->servers[i];
         if (!is_member_in(model, i, origin->region)) {

@@ -15,6 +15,9 @@ struct origin_quorum {
 
 struct origin_quorum origin_quorum_of(const struct model *model, const struct stream_row *origin);
 
+/* Since when the servers of most of its replicas have not been seen; NEVER if that is unknown. */
+int64_t origin_quorum_unseen_since(const struct model *model, const struct stream_row *origin);
+
 /* A server that is only late is not silent. */
 bool server_is_silent(const struct server_row *server);
 

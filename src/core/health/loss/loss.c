@@ -272,14 +272,27 @@ static void add_silence(const struct model *model, const struct stream_row *orig
     out->unseen.of_region = wide_add(out->unseen.of_region, region_in_silence(out));
 }
 
-/* What an origin may have stored between its last sample and end_ns. */
+/*
+ * When the origin's numbers last showed what it accepted. In a region that has died since, the last
+ * samples may be those of a replica that the others had left behind.
+ */
+static int64_t find_trusted_sample(const struct model *model, const struct stream_row *origin)
+{
+    bool is_silent = origin->region != ROW_NONE && !judge_answers(model, origin->region);
+    int64_t unseen_ns = is_silent ? origin_quorum_unseen_since(model, origin) : NEVER;
+    bool was_cut_off =
+        unseen_ns != NEVER && origin->sample_mono_ns - unseen_ns > MISSES * model->interval_ns;
+    return was_cut_off ? unseen_ns : origin->sample_mono_ns;
+}
+
+/* What an origin may have stored between that sample and end_ns. */
 static int64_t unseen_writes(const struct model *model, const struct stream_row *origin,
                              int64_t peak, int64_t end_ns)
 {
     int64_t delay_ns = delay_of(model, origin);
     /* Always allow about one more second, because publishers write in bursts. */
     int64_t blur_ns = delay_ns > NS_PER_S ? delay_ns : NS_PER_S - 1;
-    int64_t unseen_ns = wide_add(wide_minus(end_ns, origin->sample_mono_ns), blur_ns);
+    int64_t unseen_ns = wide_add(wide_minus(end_ns, find_trusted_sample(model, origin)), blur_ns);
     return origin->traits.is_sealed ? 0 : wide_scale(peak, unseen_ns, NS_PER_S);
 }
 
@@ -295,7 +308,8 @@ static void time_loss(const struct model *model, const struct mirror_row *row, i
 {
     const struct stream_row *mirror = &model->streams[row->stream];
     const struct stream_row *origin = &model->streams[row->origin];
-    int64_t passed_ns = origin->sample_mono_ns; /* if the mirror has all sampled messages */
+    int64_t passed_ns =
+        find_trusted_sample(model, origin); /* if the mirror has all sampled messages */
     if (shortfall_reached_seq(model, row) < origin->last_seq) {
         passed_ns = history_time_of(&origin->history, mirror->last_seq, &out->is_rpo_at_least);
         passed_ns = origin->history.count > 0 ? passed_ns : origin->sample_mono_ns;
@@ -469,7 +483,8 @@ static void estimate(const struct model *model, const struct mirror_row *row,
         out->high = wide_add(out->high, wide_add(again, before_seen));
     }
     time_loss(model, row, end_ns, out);
-    if (broken < ORIGIN_THROWN_BACK) {
+    if (broken < ORIGIN_THROWN_BACK &&
+        find_trusted_sample(model, origin) == origin->sample_mono_ns) {
         narrow_by_crash(model, row, taken_ns, out);
     }
     grow_loss(model, row, taken_ns, out);

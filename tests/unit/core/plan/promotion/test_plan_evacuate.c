@@ -189,6 +189,23 @@ static void an_outdated_replica_that_restarts_alone_does_not_lower_the_loss(void
     assert_true(plan->streams[0].loss.is_known && plan->streams[0].loss.high >= 10);
 }
 
+static void a_cut_before_the_regions_death_still_counts_in_the_loss(void **)
+{
+    struct event replica = world_stream("APP", "AGENTESE", 2, 1050);
+    replica.u.stream.is_sole = replica.u.stream.is_leader = false;
+    replica.u.stream.raft = "unknown:rg1-n3 unknown:? unknown:?";
+    world.is_alive[0] = world.is_alive[1] = false;
+    for (unsigned i = 0; i < 30; i++) {
+        plan_world_second();
+        world_post(&world, &replica);
+    }
+    plan_world_kill(false);
+    make(VERB_FAILOVER);
+    const struct loss_view *loss = &plan->streams[0].loss;
+    assert_true(loss->is_known);
+    assert_in_range(loss->high - loss->in_silence, 30 * 10, 40 * 10); /* at 10 messages a second */
+}
+
 static void servers_that_the_meta_leader_hears_are_not_dead(void **state)
 {
     (void)state;
@@ -431,6 +448,7 @@ int main(void)
         TEST(one_dead_server_needs_no_hold),
         TEST(a_silent_quorum_waits_for_the_hold),
         TEST(an_outdated_replica_that_restarts_alone_does_not_lower_the_loss),
+        TEST(a_cut_before_the_regions_death_still_counts_in_the_loss),
         TEST(servers_that_the_meta_leader_hears_are_not_dead),
         TEST(a_running_server_is_never_announced),
         TEST(replicas_that_only_farshore_reaches_stop_the_run),
