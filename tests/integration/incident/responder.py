@@ -41,6 +41,7 @@ CAUSES = {  # with the guards that may refuse for a while
     "the outage": (*guards.AFTER_LOSS, "G75"),
     "the return": (*guards.AFTER_RESTART, *CATCHING_UP, UNKNOWN_CONFIGS),
     "new mirrors": CATCHING_UP,
+    "a cut": ("G76",),  # until the mirrors have reconnected
     "a tenant's new stream": (*CATCHING_UP, "G11"),  # it gets a mirror at any time, which changes the number in the phrase
     "the fault": (*guards.AFTER_RESTART, *guards.AFTER_KILLED_RUN, *CATCHING_UP, UNKNOWN_CONFIGS),
     "a mirror's reconnect": (guards.NO_GUARD,),  # between NEXT and the plan, which then has nothing to nudge

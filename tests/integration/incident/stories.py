@@ -306,7 +306,7 @@ class Story:
             self.starvation.reach("outage")
             may_return = any(fault.kind in RETURNS for fault in self.faults)
             self.await_run(self.leaving_verb, "leaving", "west")
-            self.responder.follow(FAILED_OVER, *[HOME] * may_return, after=["the outage"])
+            self.responder.follow(FAILED_OVER, *[HOME] * may_return, after=["the outage", *["a cut"] * (schedule.cuts != "no")])
         self.outage.failed_over_at = time.time()
         self.note_filled()
         if self.outage.has_returned_early:

@@ -77,9 +77,10 @@ const struct guard guard_drain = {
     .accepts = "that a working stream loses what its mirror lacks",
     .is_about_origins = true,
     .remedy = "The mirror may read through a server that is cut off from its peers: stop that "
-              "server, and plan again. Or accept the stated loss with --waive G76:STREAM.",
+              "server, and plan again. If the link has just healed, wait for the mirror to "
+              "reconnect. Or accept the stated loss with --waive G76:STREAM.",
     .console_remedy = "The mirror may read through a server that is cut off from its peers: stop "
-                      "that server.",
+                      "that server. If the link has just healed, wait for the mirror to reconnect.",
     .go = "The mirror of each origin that has a quorum is caught up, or has contact with it.",
     .stop = "Such a mirror is behind, and has had no contact for 10 s. Each stream is one finding. "
             "Or a running server of the region is cut off from the leader of an origin.",

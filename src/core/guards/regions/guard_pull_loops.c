@@ -9,6 +9,7 @@
  */
 #include "core/guards/guard_impl.h"
 #include "farshore/core/formats/stream_info.h"
+#include "farshore/core/formats/stream_limits.h"
 
 constexpr size_t NAMED_MOST = 8;
 
@@ -47,10 +48,24 @@ static bool note_stream(struct guard_ctx *ctx, const struct plan_stream *stream)
     return true;
 }
 
+/* A put reaches the promoted stream, but purges the old chunks in the origin, which still serves the gets. */
+static void note_objects(struct guard_ctx *ctx, const struct plan_stream *stream)
+{
+    if (stream->naming.is_drained && plan_has_steps(stream, STEPS_ERASE) &&
+        stream_is_bucket(stream->origin) && !stream_is_kv(stream->origin)) {
+        FIND_REASON(
+            ctx, "object-get", stream->account, stream->name, GUARD_GO, 0,
+            "a get of nats.py or nats.js that has no timeout waits for ever if its object in ",
+            stream->name, " was replaced during the run");
+        guard_set_note(ctx);
+    }
+}
+
 static void check_pull_loops(struct guard_ctx *ctx)
 {
     bool is_any = false;
     for (uint32_t i = 0; i < ctx->plan->stream_count; i++) {
+        note_objects(ctx, &ctx->plan->streams[i]);
         is_any = note_stream(ctx, &ctx->plan->streams[i]) || is_any;
     }
     if (is_any) {
@@ -69,9 +84,10 @@ const struct guard guard_pull_loops = {
     .day = {.outlook = OUTLOOK_MOMENTARY},
     .verbs = VERB_EVACUATES,
     .remedy = "Restart those clients after the run, unless they consume again by themselves.",
-    .go = "No origin that has a quorum has a pull consumer. Nothing is reported then.",
+    .go = "No origin that has a quorum has a pull consumer or is an object store. Nothing is "
+          "reported then.",
     .note = "The run ends [the loops of the named "
             "libraries](../guide/applications.md#client-libraries): "
             "those of nats.c on any stream, and those of async-nats and nats.net on a stream with "
-            "one replica or through an import.",
+            "one replica or through an import. Or a get from the named object store may never end.",
 };

@@ -95,7 +95,11 @@ class Client:
 
         async def put_and_get(name):
             await store.put(self.tag, name.encode())
-            if (value := (await store.get(self.tag)).data) != name.encode():
+            try:
+                value = (await asyncio.wait_for(store.get(self.tag), 5)).data
+            except TimeoutError:
+                raise nats.errors.Error("the get has waited for purged chunks") from None
+            if value != name.encode():
                 raise nats.errors.Error(f"old value {value}")
         await self.repeat(1, put_and_get)
 
