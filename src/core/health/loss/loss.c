@@ -220,13 +220,20 @@ static void take_record(const struct shared_loss *shared, struct loss_view *out)
     out->region_per_s = wide_count(shared->region_per_s);
 }
 
+/* An outage's record is written while the region's last response is still recent. */
+static bool is_region_lost(const struct model *model, const struct stream_row *origin)
+{
+    return origin->region != ROW_NONE && (!judge_answers(model, origin->region) ||
+                                          judge_is_dying(&model->regions[origin->region]));
+}
+
 /*
  * Since when most replicas of an origin have been silent, although its region responds; NEVER if they are
  * not. The replica that is left goes on reporting old numbers, so only the leader's samples count.
  */
 static int64_t find_cut_off(const struct model *model, const struct stream_row *origin)
 {
-    if (origin->region == ROW_NONE || !judge_answers(model, origin->region) ||
+    if (origin->region == ROW_NONE || is_region_lost(model, origin) ||
         model->regions[origin->region].verdict == VERDICT_OK ||
         !origin_quorum_of(model, origin).may_be_cut_off) {
         return NEVER;
@@ -278,8 +285,8 @@ static void add_silence(const struct model *model, const struct stream_row *orig
  */
 static int64_t find_trusted_sample(const struct model *model, const struct stream_row *origin)
 {
-    bool is_silent = origin->region != ROW_NONE && !judge_answers(model, origin->region);
-    int64_t unseen_ns = is_silent ? origin_quorum_unseen_since(model, origin) : NEVER;
+    int64_t unseen_ns =
+        is_region_lost(model, origin) ? origin_quorum_unseen_since(model, origin) : NEVER;
     bool was_cut_off =
         unseen_ns != NEVER && origin->sample_mono_ns - unseen_ns > MISSES * model->interval_ns;
     return was_cut_off ? unseen_ns : origin->sample_mono_ns;
