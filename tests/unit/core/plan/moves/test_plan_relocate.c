@@ -1387,6 +1387,16 @@ static int test_space(void)
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
 
+static int test_watchers(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEST(the_bound_of_a_watchers_folder_leaves_out_replicated_messages),
+        TEST(logged_messages_wait_for_a_majority_of_the_folders_or_the_way_home),
+        TEST(a_replica_counts_once_whether_a_watcher_or_a_file_has_it),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -1414,9 +1424,6 @@ int main(void)
         TEST(a_reconcile_after_the_failback_finds_unread_folders_and_refused_messages),
         TEST(a_demote_warns_until_the_folders_of_all_replicas_are_imported),
         TEST(an_empty_file_is_named_and_proves_nothing),
-        TEST(the_bound_of_a_watchers_folder_leaves_out_replicated_messages),
-        TEST(logged_messages_wait_for_a_majority_of_the_folders_or_the_way_home),
-        TEST(a_replica_counts_once_whether_a_watcher_or_a_file_has_it),
         TEST(a_bucket_s_folder_with_a_write_after_the_failover_means_two_writers),
         TEST(the_watchers_folders_are_not_imported_a_second_time),
         TEST(a_failback_deletes_only_folders_that_are_read_first),
@@ -1449,5 +1456,5 @@ int main(void)
         TEST(a_failover_restores_the_retention_and_placement_that_the_move_changed),
         TEST(a_failover_leaves_a_dead_standby_that_has_origins),
     };
-    return test_space() + cmocka_run_group_tests(tests, NULL, NULL);
+    return test_space() + test_watchers() + cmocka_run_group_tests(tests, NULL, NULL);
 }
