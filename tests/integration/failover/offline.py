@@ -54,6 +54,7 @@ def lose_east_with_refusals(nats):
     nats.init()
     alive = nats.run_offline(f"offline {NAME} east 1", "--assert-death", "a guess", "--for", "4s")
     check("a running region is not flagged", alive.returncode == 3 and not nats.flagged(), alive)
+    shutil.rmtree(nats.env["XDG_STATE_HOME"] + "/farshore/recordings")  # that run may have seen the configs
 
     system = nats.accounts["SYS"]
     unlimited, system.creds = system.creds, system.user("limited", deny_publish=["$SYS.SERVER.*.SHUTDOWN"])
