@@ -131,7 +131,7 @@ uint64_t tail_record_add_replicas(struct tail_record *record, struct json_span f
         if (json_get_time(list.item, "written", &written_ns) && written_ns > record->written_ns) {
             record->written_ns = written_ns;
         }
-        if (!json_is_true(list.item, "incomplete")) {
+        if (!json_is_true(list.item, "incomplete") && !json_has(list.item, "read_until")) {
             add_replica(record, replica);
             add_replica(&exported, is_watched ? (struct tail_replica){0} : replica);
             unnamed += !is_watched && id == 0 ? 1 : 0;

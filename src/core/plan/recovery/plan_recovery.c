@@ -167,15 +167,22 @@ static uint64_t count_folders(struct plan_ctx *ctx, const struct plan_stream *st
 
 /*
  * A copy stands for its sequence from then on, but the missing replicas may have committed another
- * message in the place of a logged one. So that waits for a majority of the folders, or for the way
- * home. A watcher's folder is read again then, unlike a file.
+ * message in the place of a logged one. So that waits for a majority of the folders, or for the way home.
  */
-static uint64_t find_last_read(const struct plan *plan, const struct plan_import *folder,
-                               uint64_t folder_count)
+static uint64_t find_last_read(struct plan *plan, const struct tail_record *record,
+                               const struct plan_import *folder, uint64_t folder_count)
 {
-    bool waits = plan->verb == VERB_RECONCILE && folder->server != NULL &&
-                 2 * folder_count <= folder->replicas && folder->stored_seq < folder->last_seq;
-    return waits ? folder->stored_seq : folder->last_seq;
+    bool has_majority =
+        2 * folder_count > folder->replicas || 2 * record->read_count > folder->replicas;
+    if (plan->verb != VERB_RECONCILE || has_majority || folder->stored_seq >= folder->last_seq) {
+        return folder->last_seq;
+    }
+    if (folder->server == NULL) {
+        NOTE_IMPORT(plan, folder->path, ": the newest messages of ", folder->stream,
+                    " are only in its Raft log, so give it together with other replicas' folders, "
+                    "or to the failback\n");
+    }
+    return folder->stored_seq;
 }
 
 /* List the stream's folders as a JSON array, and add what they cover to the record. */
@@ -207,7 +214,7 @@ static const char *take_folders(struct plan_ctx *ctx, const struct plan_stream *
         json_open(&out, NULL, '{');
         plan_import_put_source(folder, &out);
         json_uint(&out, "last_seq", folder->last_seq);
-        uint64_t last_read = find_last_read(ctx->plan, folder, folder_count);
+        uint64_t last_read = find_last_read(ctx->plan, record, folder, folder_count);
         if (last_read < folder->last_seq) {
             json_uint(&out, "read_until", last_read);
         }

@@ -634,6 +634,11 @@ static void logged_messages_wait_for_a_majority_of_the_folders_or_the_way_home(v
     assert_int_equal(read_until(VERB_RECONCILE, 1), 8);
     assert_int_equal(read_until(VERB_RECONCILE, 2), 10);
     assert_int_equal(read_until(VERB_DEMOTE, 1), 10);
+    const struct plan_import file = EXPORTED(.id = 1, .stored_seq = 8);
+    make_from(&(struct plan_request){.verb = VERB_RECONCILE, .imports = &file, .import_count = 1},
+              &plan_world_told);
+    assert_non_null(strstr(plan->import_notes, "only in its Raft log"));
+    assert_non_null(strstr(plan_world_step(plan, "import.JOBS")->title, "of 0 of its 2"));
 }
 
 static void a_replica_counts_once_whether_a_watcher_or_a_file_has_it(void **state)
