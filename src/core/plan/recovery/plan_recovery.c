@@ -179,8 +179,8 @@ static uint64_t find_last_read(struct plan *plan, const struct tail_record *reco
     }
     if (folder->server == NULL) {
         NOTE_IMPORT(plan, folder->path, ": the newest messages of ", folder->stream,
-                    " are only in its Raft log, so give it together with other replicas' folders, "
-                    "or to the failback\n");
+                    " are only in its Raft log, so give it together with other replicas' folders",
+                    ", or to the failback\n");
     }
     return folder->stored_seq;
 }
