@@ -167,7 +167,7 @@ static uint64_t count_folders(struct plan_ctx *ctx, const struct plan_stream *st
 
 /*
  * A copy stands for its sequence from then on, but the missing replicas may have committed another
- * message in the place of a logged one. So that waits for a majority of the folders, or for the way home.
+ * message in the place of a logged one. So that waits for a majority of the folders, or for the failback.
  */
 static uint64_t find_last_read(struct plan *plan, const struct tail_record *record,
                                const struct plan_import *folder, uint64_t folder_count)
