@@ -243,7 +243,11 @@ def kinds(site):
     for name in set(names) - {"SEALED"}:
         site.publish(name.lower() + ".a", NEW)
     retry("the new messages", lambda: all(set(NEW) <= set(received(apps, client)) for client in apps.clients if "SEALED" not in client))
-    check("no client got a marker", not any("a marker" in received(apps, client) for client in apps.clients), apps.results())
+    # An ordered consumer comes back on its client's timer, which can fall between the pause of the others and the marker's purge.
+    reported = {"ordered:" + name for name in names for line in result["lines"]
+                if line.get("step", "").endswith(f".{name}_MIRROR") and "MAY HAVE GOT EMPTY MESSAGES" in line.get("text", "")}
+    reached = {client for client in apps.clients if "a marker" in received(apps, client)}
+    check("no client got a marker, except a new consumer that the run has reported", reached <= reported, (reached, reported))
 
 
 def start_time(site):

@@ -125,8 +125,12 @@ enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_paus
 }
 
 enum fs_status marker_pause_end(struct step_ctx *ctx, const struct marker_pause *pause,
-                                struct err *err)
+                                bool *has_unpaused, struct err *err)
 {
     bool is_quiet = false;
-    return change_all(ctx, (struct change){pause, true}, &is_quiet, err);
+    enum fs_status status = change_all(ctx, (struct change){pause, true}, &is_quiet, err);
+    if (has_unpaused != NULL) {
+        *has_unpaused = !is_quiet;
+    }
+    return status;
 }

@@ -35,8 +35,16 @@ void marker_pause_list(struct step_ctx *ctx, const struct marker_pause *pause);
 /* Returns  ST_OK; ST_REFUSED if a consumer cannot be paused, as before 2.11; ST_TIMEOUT. */
 enum fs_status marker_pause_begin(struct step_ctx *ctx, const struct marker_pause *pause,
                                   struct err *err);
-/* Resume the consumers that are paused until that time, by whichever process. Returns the same. */
+
+#define MARKER_UNPAUSED "; A CONSUMER THAT WAS CREATED MEANWHILE MAY HAVE GOT EMPTY MESSAGES"
+
+/*
+ * Resume the consumers that are paused until that time, by whichever process. Returns the same.
+ *
+ * has_unpaused  may be NULL. Set if a consumer that would deliver markers was not paused. Refusing new consumers
+ *               instead would end the loops of many clients, also of those whose filter excludes the markers.
+ */
 enum fs_status marker_pause_end(struct step_ctx *ctx, const struct marker_pause *pause,
-                                struct err *err);
+                                bool *has_unpaused, struct err *err);
 
 #endif

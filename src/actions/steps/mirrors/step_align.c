@@ -95,6 +95,7 @@ struct ending {
     bool is_quiet;       /* the source has not been written for a while */
     bool has_room;       /* this attempt may have raised the mirror's limits */
     bool lacks_room;     /* that has failed */
+    bool has_unpaused;   /* see marker_pause_end() */
     bool has_expired, has_marker, can_publish, allows_ttl, has_counters;
 };
 
@@ -263,7 +264,7 @@ static enum fs_status align(struct step_ctx *ctx, struct ending *ending, struct 
         if (ending->has_marker && reply->outcome == OUTCOME_REFUSED) {
             return ST_OK;
         }
-        (void)marker_pause_end(ctx, &pause, NULL);
+        (void)marker_pause_end(ctx, &pause, &ending->has_unpaused, NULL);
     } else if (status == ST_OK) { /* the source is unchanged, so the drain's wait begins here */
         step_pass_info(ctx, &ending->source, ending->received_ns);
     }
@@ -276,12 +277,13 @@ static enum fs_status align(struct step_ctx *ctx, struct ending *ending, struct 
     (void)step_done(
         reply,
         ending->has_expired && !ending->has_marker
-            ? "SEQUENCES UP TO %" PRIu64 " MAY BE USED AGAIN: reopen the stream's watchers%s%s"
-            : "new messages continue after sequence %" PRIu64 "%s%s",
+            ? "SEQUENCES UP TO %" PRIu64 " MAY BE USED AGAIN: reopen the stream's watchers%s%s%s"
+            : "new messages continue after sequence %" PRIu64 "%s%s%s",
         ending->last_seq,
         ending->lacks_room && ending->has_marker
             ? "; THE OLDEST MESSAGE MAY BE DROPPED, because the full stream got no higher limit"
             : "",
+        ending->has_marker && ending->has_unpaused ? MARKER_UNPAUSED : "",
         stays_raised ? "; the stream's limits may be a little higher than its origin's" : "");
     return status;
 }

@@ -79,6 +79,7 @@ struct fill {
     bool is_swap;                  /* the stream is the copy that gets the name */
     bool is_open;                  /* the stream may have the transform or the raised limits */
     bool has_ids;                  /* they were read during the drain */
+    bool has_unpaused;             /* see marker_pause_end() */
     bool has_markers, has_paused;
 };
 
@@ -564,6 +565,9 @@ static void report(const struct fill *fill, const struct surplus *surplus)
     if (fill->ids.is_unread || fill->carried < fill->ids.count) {
         step_append(ctx, "; A RETRY MAY BE STORED TWICE");
     }
+    if (fill->has_unpaused && fill->unused > 0) {
+        step_append(ctx, MARKER_UNPAUSED);
+    }
     fill->reply->code = 0;
     (void)step_done(fill->reply, "%s%s%.300s", ctx->text, is_refused ? ": " : "",
                     fill->refusal.text);
@@ -597,7 +601,8 @@ static void resume_part(void *context, size_t part)
     struct step_ctx ctx = *resuming->fill->ctx;
     const struct marker_pause pause = pause_of(resuming->fill);
     if (part == 1) {
-        resuming->status = marker_pause_end(&ctx, &pause, resuming->fill->err);
+        resuming->status =
+            marker_pause_end(&ctx, &pause, &resuming->fill->has_unpaused, resuming->fill->err);
     } else if (resuming->fill->has_ids && ctx.handoff->taker == ctx.step) {
         /* The drain's info of the interim stream is too old for UNRESERVE by now. */
         bool is_read = step_query_expected(&ctx, &ctx.handoff->info) == STEP_CHECK_YES;

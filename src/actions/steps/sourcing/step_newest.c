@@ -403,7 +403,7 @@ static enum fs_status move_newest(struct moving *moving)
     text_copy(result, sizeof(result), ctx->text);
     err_reset(moving->err);
     const struct marker_pause pause = pause_of(moving);
-    status = has_consumers ? marker_pause_end(ctx, &pause, moving->err) : ST_OK;
+    status = has_consumers ? marker_pause_end(ctx, &pause, NULL, moving->err) : ST_OK;
     if (status == ST_OK && moving->has_room) {
         status = read_stream(moving, NULL);
     }

@@ -36,6 +36,8 @@ static struct {
     uint64_t last_seq, markers, reader_seq, reader_last, acks, source_seq;
     uint64_t account_bytes; /* the highest max_bytes that the account allows; 0 any */
     bool knows[HELD + 1], source_has_marker;
+    const char *newcomer; /* the config of a consumer that appears with the first marker */
+    bool has_newcomer;
     unsigned changes_left, changes, reads, infos;
     struct nats_event *gets[64]; /* the replies that wait */
     size_t get_count;
@@ -49,6 +51,7 @@ static struct stream_config config_now(void)
 static void store_markers(uint64_t count)
 {
     fake.markers += count;
+    fake.has_newcomer = fake.has_newcomer || (count > 0 && fake.newcomer != NULL);
     fake.last_seq += count;
     assert_true(HELD + fake.markers <= config_now().max_msgs);
 }
@@ -91,7 +94,12 @@ enum fs_status __wrap_api_read(struct api *api, const struct api_request *reques
     (void)respond(reply, 0);
     fake.infos++;
     if (strstr(request->subject, "CONSUMER.LIST") != NULL) {
-        strbuf_put(&reply->body, "{\"total\":0,\"offset\":0,\"limit\":256,\"consumers\":[]}");
+        strbuf_printf(&reply->body, "{\"total\":%d,\"offset\":0,\"limit\":256,\"consumers\":[",
+                      fake.has_newcomer ? 1 : 0);
+        if (fake.has_newcomer) {
+            STRBUF_PUT(&reply->body, "{\"name\":\"new\",\"config\":", fake.newcomer, "}");
+        }
+        strbuf_put(&reply->body, "]}");
         return ST_OK;
     }
     strbuf_printf(&reply->body,
@@ -435,6 +443,19 @@ static void align_reports_that_its_marker_had_no_space(void **state)
     assert_non_null(strstr(text, "OLDEST MESSAGE"));
 }
 
+static void align_reports_a_consumer_that_its_pause_has_missed(void **state)
+{
+    (void)state;
+    const char *const newcomers[] = {"{}", "{\"filter_subject\":\"a.>\"}", NULL};
+    for (size_t i = 0; i < 3; i++) {
+        begin(MIRROR(OWN));
+        fake.source_seq = HELD + 100;
+        fake.newcomer = newcomers[i];
+        assert_true(attempt(&align, "", UINT_MAX, NULL));
+        assert_int_equal(strstr(text, "MAY HAVE GOT EMPTY MESSAGES") != NULL, i == 0);
+    }
+}
+
 static void limits_that_farshore_070_has_raised_are_lowered(void **state)
 {
     (void)state;
@@ -463,6 +484,7 @@ int main(void)
         cmocka_unit_test(align_ends_alike_wherever_a_run_dies),
         cmocka_unit_test(align_needs_no_space_of_the_account_at_max_msgs),
         cmocka_unit_test(align_reports_that_its_marker_had_no_space),
+        cmocka_unit_test(align_reports_a_consumer_that_its_pause_has_missed),
         cmocka_unit_test(limits_that_farshore_070_has_raised_are_lowered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
