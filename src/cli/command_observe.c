@@ -102,6 +102,7 @@ const struct command cmd_observe = {
         "It posts verdict changes and runs to the webhooks of notifications.webhooks.\n"
         "With --check-interval it also tests those of the operator's logins that it can read.\n"
         "It erases from farshore's mirrors what their origins have removed (copies.keep_deleted).\n"
+        "It copies the unfinished jobs of work queues and interest streams into the standby.\n"
         "With the operator's logins it also starts child processes: `farshore orphans`,\n"
         "`farshore setup` for copies.auto_mirror, and `farshore run repair` for raised limits\n"
         "and for copies.repair_interval.\n",

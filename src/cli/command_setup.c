@@ -872,6 +872,7 @@ static void choose_mode(struct setup_state *state, const struct config *config)
     state->erases_origins = strategy_erases_origins(
         strategy_choose(config_is_across_domains(config),
                         setup_keeps_names(&state->facts, config_keep_names(config))));
+    state->facts.copies_queues = state->erases_origins;
     state->wants_tails = state->is_unattended ? state->erases_origins : state->wants_tails;
 }
 

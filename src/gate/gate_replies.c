@@ -12,6 +12,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/hash.h"
 #include "farshore/core/formats/home_marker.h"
+#include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/plan/plan_step.h"
 #include "farshore/feeds/survey.h"
@@ -61,9 +62,10 @@ static void take_mirror(struct gate_replies *replies, const struct gate_replica 
 {
     struct tail_record tail;
     char home[PLAN_HOME_BYTES], mirrored[JSZ_NAME_BYTES];
-    const char *origin = json_get_text(stream->config, "mirror.name", mirrored, sizeof(mirrored))
-                             ? mirrored
-                             : home_marker_origin(stream->name);
+    const char *origin =
+        json_get_text(stream_config_of(stream->config).mirror.name, "", mirrored, sizeof(mirrored))
+            ? mirrored
+            : home_marker_origin(stream->name);
     if (origin == NULL || !json_get_text(plan_find_home(stream->config), "", home, sizeof(home)) ||
         !json_is_text(json_span_text(home), "cluster", replies->region)) {
         return;

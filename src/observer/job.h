@@ -75,6 +75,7 @@ struct observer_job {
     JOB(repair) \
     JOB(expiry) \
     JOB(erase) \
+    JOB(queues) \
     JOB(pulls) \
     JOB(pull_sample) \
     JOB(check) \

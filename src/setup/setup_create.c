@@ -128,6 +128,7 @@ static bool is_origin_unchanged(struct mirror_ctx *ctx, bool *starts_single, boo
         setup_complete_config(ctx->mirror, &config) &&
         (ctx->mirror->is_replacement || strcmp(config.text, ctx->mirror->config.text) == 0);
     *starts_single =
+        !stream_config_of_text(ctx->mirror->config.text).is_queue_copy &&
         !mirror_direct_fails_alone(json_span_text(origin.config)) &&
         (origin.first_seq > 1 ||
          (ctx->facts->far == NULL &&

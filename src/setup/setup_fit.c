@@ -496,6 +496,9 @@ static void fit_rows(const struct setup_state *state, const struct ledgers *ledg
             row->state = SETUP_MIRROR_SKIPPED;
             text_copy(row->why, sizeof(row->why), "its mirror is not created");
             row->lacks_mirror = true;
+        } else if (row->tail_of == NULL && setup_wants_copy(row->facts, row->origin)) {
+            row->max_bytes = entry.claim.max_bytes;
+            book(state, ledgers, row, &entry.claim);
         } else if (needs_opt_in(state, row)) {
             row->state = SETUP_MIRROR_SKIPPED;
             text_copy(row->why, sizeof(row->why),

@@ -19,6 +19,7 @@
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/stream_info.h"
@@ -26,6 +27,13 @@
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/plan/plan_step.h"
 #include "farshore/core/util/edit.h"
+
+bool setup_wants_copy(const struct setup_facts *facts, const struct ready_stream *origin)
+{
+    const struct stream_config config = stream_config_of_text(origin->config);
+    return facts->copies_queues && config.removes_acked && !config.is_mirror &&
+           !mqtt_is_handshake(origin->name) && strverscmp(facts->lowest_version, "2.15") >= 0;
+}
 
 const char *setup_mirror_obstacle(const struct setup_facts *facts,
                                   const struct ready_stream *origin)
@@ -45,15 +53,18 @@ const char *setup_mirror_obstacle(const struct setup_facts *facts,
          strncmp(origin->subjects, PLAN_RESTORED, strlen(PLAN_RESTORED)) == 0)) {
         return "not open yet: a run has begun to restore it";
     }
+    if (setup_wants_copy(facts, origin)) {
+        return NULL;
+    }
     return queue_mirror_hazard(config.raw, json_span_text(origin->consumer_list),
                                facts->lowest_version, facts->highest_version,
                                origin->is_unclustered)
         .why;
 }
 
-static const char *suffix_in(const struct setup_facts *facts)
+static const char *suffix_in(const struct setup_facts *facts, const struct ready_stream *origin)
 {
-    return facts->far != NULL ? "" : MIRROR_SUFFIX;
+    return facts->far != NULL ? "" : setup_wants_copy(facts, origin) ? COPY_SUFFIX : MIRROR_SUFFIX;
 }
 
 static bool is_in_standby(const struct setup_facts *facts, const struct ready_stream *origin)
@@ -110,7 +121,8 @@ enum fs_status setup_mirror_config(const struct setup_facts *facts,
         .cluster = mirror_region_of(facts, origin),
         .servers = is_in_standby(facts, origin) ? facts->primary_servers : facts->standby_servers,
         .may_be_quiet = account != NULL && account->has_quiet_import == TRI_YES &&
-                        setup_wants_quiet(facts, origin)};
+                        setup_wants_quiet(facts, origin),
+        .is_queue_copy = setup_wants_copy(facts, origin)};
     return mirror_put_config(&spec, out, err);
 }
 
@@ -259,7 +271,7 @@ static void add_row(const struct setup_direction *direction, const struct ready_
                                  .far_account = facts->far != NULL ? direction->account : NULL,
                                  .origin = origin,
                                  .region = direction->to};
-    (void)snprintf(row->name, sizeof(row->name), "%s%s", origin->name, suffix_in(facts));
+    (void)snprintf(row->name, sizeof(row->name), "%s%s", origin->name, suffix_in(facts, origin));
     strbuf_init(&row->config, alloc_heap());
     bool can_have_one = setup_mirror_obstacle(facts, origin) == NULL;
     if (can_have_one && direction->twin != NULL &&

@@ -17,6 +17,7 @@
 #include "farshore/core/formats/canary.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/step_subjects.h"
@@ -210,8 +211,33 @@ static void put_future_mirror(const struct config *config, const struct setup_ac
     }
 }
 
-void setup_mirror_subjects(const struct config *config, const struct setup_account *account,
-                           struct strbuf *publish, struct strbuf *withdrawn)
+/* The observer reads the queue, and writes the copy under both names that it has in turn. */
+static void put_copying(const char *queue, struct strbuf *out)
+{
+    static const char *const suffixes[] = {COPY_SUFFIX, COPY_OTHER_SUFFIX};
+    if (!is_literal(queue) || strchr(queue, '\\') != NULL) {
+        return;
+    }
+    STRBUF_PUT(out, JS_MSG_GET, queue, "\n");
+    for (size_t i = 0; i < ARRAY_COUNT(suffixes); i++) {
+        STRBUF_PUT(out, JS_STREAM_PURGE, queue, suffixes[i], "\n");
+        STRBUF_PUT(out, JS_MSG_GET, PAGES_PREFIX, queue, suffixes[i], "\n");
+        STRBUF_PUT(out, PAGES_SUBJECT, queue, suffixes[i], ".>\n");
+    }
+}
+
+static bool has_or_gets_copy(const struct config *config, const struct setup_facts *facts,
+                             const struct setup_account *account, const struct ready_stream *origin)
+{
+    const struct ready_stream *mirror = setup_find_mirror(account, origin);
+    return (mirror != NULL && stream_config_of_text(mirror->config).is_queue_copy) ||
+           (setup_wants_copy(facts, origin) &&
+            !setup_is_listed(&config->objectives.accept_loss, account, origin->name));
+}
+
+void setup_mirror_subjects(const struct config *config, const struct setup_facts *facts,
+                           const struct setup_account *account, struct strbuf *publish,
+                           struct strbuf *withdrawn)
 {
     char origin[SETUP_NAME_BYTES];
     for (size_t i = 0; i < account->stream_count; i++) {
@@ -223,7 +249,12 @@ void setup_mirror_subjects(const struct config *config, const struct setup_accou
                                !setup_is_listed(&config->copies.archives, account, stream->name);
             put_erasing(stream->name, is_erasable ? publish : withdrawn);
         }
-        if (setup_is_origin(stream) && !setup_is_own(stream->name)) {
+        if (!setup_is_origin(stream) || setup_is_own(stream->name)) {
+            continue;
+        }
+        if (has_or_gets_copy(config, facts, account, stream)) {
+            put_copying(stream->name, publish);
+        } else {
             put_future_mirror(config, account, stream, publish, withdrawn);
         }
     }

@@ -161,8 +161,9 @@ static void report_mirror(const struct setup_mirror *mirror, struct strbuf *out)
                       mirror->origin->name, mirror->why);
         return;
     }
-    strbuf_printf(out, LINE "mirror %s/%s of %s", word, account, mirror->name,
-                  mirror->origin->name);
+    bool is_copy = stream_config_of(json_span_buf(&mirror->config)).is_queue_copy;
+    strbuf_printf(out, LINE "%s %s/%s of %s", word, is_copy ? "copy" : "mirror", account,
+                  mirror->name, mirror->origin->name);
     put_place(mirror, out);
 }
 
@@ -201,10 +202,14 @@ static void report_upgrade(const struct setup_upgrade *row, struct strbuf *out)
                                         [SETUP_MIRROR_UNKNOWN] = "unknown",
                                         [SETUP_MIRROR_CREATED] = "replaced"};
     bool stays = row->state != SETUP_MIRROR_MISSING && row->state != SETUP_MIRROR_CREATED;
+    bool is_deleted = row->state == SETUP_MIRROR_CREATED && row->is_tail && row->yields_to_copy;
     bool is_adopted = row->state == SETUP_MIRROR_CREATED && !row->is_tail && row->copy[0] == '\0';
     strbuf_printf(out, LINE "mirror %s/%s of %s (%s)%s: %s\n",
-                  is_adopted ? "adopted" : words[row->state], row->account->name, row->name,
-                  row->origin->name, row->region, stays ? " is not upgraded" : "", row->why);
+                  is_adopted   ? "adopted"
+                  : is_deleted ? "deleted"
+                               : words[row->state],
+                  row->account->name, row->name, row->origin->name, row->region,
+                  stays ? " is not upgraded" : "", row->why);
 }
 
 /* The tail mirrors that only get the mark share a line. */

@@ -144,7 +144,9 @@ static void find_in(const struct setup_facts *facts, const struct setup_account 
         const struct ready_stream *origin = &account->streams[i];
         const struct ready_stream *mirror = setup_find_mirror(account, origin);
         const char *mirror_name = mirror != NULL ? mirror->name : find_planned(planned, origin);
-        if (mirror_name == NULL || !setup_is_origin(origin)) {
+        bool has_copy = mirror != NULL ? stream_config_of_text(mirror->config).is_queue_copy
+                                       : setup_wants_copy(facts, origin);
+        if (mirror_name == NULL || !setup_is_origin(origin) || has_copy) {
             continue;
         }
         struct setup_mirror *row = &out->rows[out->count];

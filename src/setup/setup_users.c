@@ -263,7 +263,7 @@ static void put_user(const struct advice_ctx *ctx, enum setup_role role, const c
     }
     setup_subscribe_subjects(role, &subscribe);
     if (keeps_mirrors) {
-        setup_mirror_subjects(ctx->config, account, &publish, &withdrawn);
+        setup_mirror_subjects(ctx->config, ctx->facts, account, &publish, &withdrawn);
     }
     if (role == SETUP_OPERATOR_APP && account != NULL && ctx->facts->domain != NULL) {
         setup_link_test_subjects(is_home, &publish, &subscribe);

@@ -18,6 +18,7 @@
 #include "farshore/core/formats/copy_compare.h"
 #include "farshore/core/formats/full_mirror.h"
 #include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/setup/setup_tail.h"
@@ -105,7 +106,7 @@ bool upgrade_book_copy(struct setup_room *room, const struct setup_facts *facts,
 {
     const struct ready_stream *mirror =
         ready_find_stream(&facts->inventory, row->account->key, row->name);
-    if (row->is_begun || mirror == NULL) {
+    if (row->is_begun || row->yields_to_copy || mirror == NULL) {
         return true;
     }
     struct setup_claim claim = setup_claim_of_stream(setup_find_twin(facts, row->account), mirror);
@@ -128,6 +129,10 @@ static void judge_replacement(const struct setup_facts *facts, struct setup_upgr
         (void)snprintf(row->why, sizeof(row->why), "its origin is %.480s", obstacle);
     } else if (is_read_by_stream(row->account, row->name)) {
         setup_upgrade_skip(row, "another stream mirrors or sources it");
+    } else if (row->yields_to_copy) {
+        (void)snprintf(row->why, sizeof(row->why),
+                       "the copy %.255s takes its place, and cannot take or hold back jobs",
+                       row->copy);
     } else if (row->stalled_ns != 0) {
         text_copy(row->why, sizeof(row->why), "it is full, and has stopped copying");
     } else if (setup_is_queue(row->origin)) {
@@ -168,6 +173,17 @@ static bool takes_window(const struct ready_stream *origin)
     return queue_suits_window(&config);
 }
 
+/* True if the queue has a copy, or its mirror's row, which is the last one, gives it one. */
+static bool has_or_gets_copy(const struct search *search, const struct ready_stream *origin,
+                             const struct ready_stream *mirror)
+{
+    const struct setup_upgrades *all = search->out;
+    const struct setup_upgrade *last = all->count > 0 ? &all->rows[all->count - 1] : NULL;
+    return stream_config_of_text(mirror->config).is_queue_copy ||
+           (last != NULL && last->origin == origin && last->yields_to_copy &&
+            last->state == SETUP_MIRROR_MISSING);
+}
+
 static void find_tail(const struct search *search, const struct ready_stream *origin)
 {
     struct setup_upgrade row = {
@@ -179,9 +195,13 @@ static void find_tail(const struct search *search, const struct ready_stream *or
     if (!tail_mirror_has_source(config, origin->name) || mirror == NULL) {
         return;
     }
+    row.yields_to_copy = has_or_gets_copy(search, origin, mirror);
     row.takes_window = takes_window(origin) && !queue_has_window(config);
-    text_copy(row.why, sizeof(row.why), row.takes_window ? TAKES_NO_JOBS : "");
-    if (row.takes_window || !auto_mark_is_set(config)) {
+    text_copy(row.why, sizeof(row.why),
+              row.yields_to_copy ? "a queue with a copy has no tail mirror"
+              : row.takes_window ? TAKES_NO_JOBS
+                                 : "");
+    if (row.why[0] != '\0' || !auto_mark_is_set(config)) {
         search->out->rows[search->out->count++] = row;
     }
 }
@@ -271,6 +291,10 @@ static void find_mirror(const struct search *search, const struct ready_stream *
     row.is_quiet = choose_quiet(search, origin, existing);
     row.takes_window = takes_window(origin);
     row.stalled_ns = find_stall(origin, existing);
+    row.yields_to_copy = !row.is_begun && setup_wants_copy(facts, origin);
+    if (row.yields_to_copy) { /* the suffix is shorter than the mirror's */
+        (void)queue_copy_other_name(origin->name, "", row.copy);
+    }
     judge_mirror(search, &row, existing);
 }
 
@@ -328,7 +352,7 @@ static void query_row(void *context, size_t index)
     const struct upgrade_step step = upgrade_query(queries->api, row, &reads);
     if (step.action == UPGRADE_STOP) {
         setup_upgrade_skip(row, step.why);
-    } else {
+    } else if (!row->yields_to_copy) {
         note_excess(row, &reads.now);
     }
     upgrade_reads_end(&reads);

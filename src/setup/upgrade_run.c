@@ -20,8 +20,10 @@
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/config/state_folder.h"
+#include "farshore/core/formats/account_tier.h"
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/wide.h"
@@ -97,6 +99,19 @@ static bool delete_stream(const struct upgrader *self, struct job *job, const ch
     return send_change(self, job, JS_SUBJECT(JS_STREAM_DELETE, name), NULL);
 }
 
+/* Where the account requires max_bytes, the copy and its pages each get half of the mirror's. */
+static enum fs_status put_queue_copy(const struct job *job, struct setup_mirror *copy,
+                                     struct err *err)
+{
+    const struct stream_config *old = &job->reads.now.mirror.config;
+    struct json_span account = json_span_text(job->row->account->info);
+    if (account_tier_of(account, wide_signed(old->num_replicas)).needs_max_bytes) {
+        copy->max_bytes = wide_signed(old->max_bytes / 2);
+    }
+    TRY(setup_mirror_config(copy->facts, copy->origin, &copy->config, err));
+    return setup_complete_config(copy, &copy->config) ? ST_OK : err_no_memory(err);
+}
+
 static void create(const struct upgrader *self, struct job *job)
 {
     const struct setup_upgrade *row = job->row;
@@ -109,7 +124,9 @@ static void create(const struct upgrader *self, struct job *job)
     text_copy(mirror.name, sizeof(mirror.name), name_of_step(job));
     strbuf_init(&mirror.config, alloc_heap());
     enum fs_status status =
-        upgrade_put_config(row, &job->reads.now, job->step.is_of_copy, &mirror.config, &err);
+        row->yields_to_copy
+            ? put_queue_copy(job, &mirror, &err)
+            : upgrade_put_config(row, &job->reads.now, job->step.is_of_copy, &mirror.config, &err);
     if (status == ST_OK) {
         status = setup_create_mirror(self->creation, &self->right, &mirror, &err);
     }
@@ -195,6 +212,49 @@ static void replace_tail(const struct upgrader *self, struct job *job,
     strbuf_destroy(&tail.config);
 }
 
+/* Until a consumer is back, the old mirror takes its queue's jobs, and then has their only copy. */
+static bool may_have_taken_jobs(const struct upgrader *self, const struct job *job)
+{
+    struct ready_stream queue = *job->row->origin;
+    struct ready_facts texts;
+    int64_t created_ns = 0;
+    if (!setup_is_work_queue(&queue) || job->step.is_of_copy) {
+        return false;
+    }
+    ready_facts_begin(&texts, alloc_heap());
+    queue.consumer_list = NULL;
+    setup_query_consumers(api_in_account(self->creation->api, queue.account), &texts, &queue);
+    bool may_have =
+        queue.consumer_list == NULL || setup_mirror_obstacle(&self->facts, &queue) != NULL;
+    for (struct json_list list = json_list(json_span_text(queue.consumer_list), "");
+         json_list_object(&list);) {
+        may_have = may_have || (!json_is_true(list.item, "config.sourcing") &&
+                                json_get_time(list.item, "created", &created_ns) &&
+                                created_ns > self->creation->state->upgrades.found_ns);
+    }
+    ready_facts_end(&texts);
+    return may_have;
+}
+
+static void delete_tail(const struct upgrader *self, struct job *job,
+                        const struct stream_config *old)
+{
+    struct setup_upgrade *row = job->row;
+    char mirror[STREAM_NAME_BYTES + sizeof(MIRROR_SUFFIX)];
+    (void)snprintf(mirror, sizeof(mirror), "%s" MIRROR_SUFFIX, row->origin->name);
+    (void)read_stream(self, row, mirror, &job->reads.copy);
+    if (job->reads.copy.code != JS_ERR_NO_STREAM ||
+        upgrade_is_in_run(&self->facts, row, job->problem) || may_have_taken_jobs(self, job)) {
+        setup_upgrade_skip(row, "its queue still has a mirror, lacks a consumer, or is in a run");
+    } else if (delete_stream(self, job, row->name, old->raw)) {
+        row->state = SETUP_MIRROR_CREATED;
+    } else {
+        row->state = SETUP_MIRROR_UNKNOWN;
+        (void)snprintf(row->why, sizeof(row->why), "its delete was not confirmed: %.400s",
+                       job->problem);
+    }
+}
+
 /* For the rows that need no move copy. */
 static void change_in_place(void *context, size_t index)
 {
@@ -207,6 +267,8 @@ static void change_in_place(void *context, size_t index)
                        : stream_config_mirrors(&config, row->origin->name))) {
         row->state = SETUP_MIRROR_UNKNOWN;
         text_copy(row->why, sizeof(row->why), "it has changed or does not respond");
+    } else if (row->yields_to_copy) {
+        delete_tail(self, job, &config);
     } else if (row->takes_window) {
         replace_tail(self, job, &config);
     } else {
@@ -254,30 +316,6 @@ static void decide(void *context, size_t index)
     }
 }
 
-/* Until a consumer is back, the old mirror takes its queue's jobs, and then has their only copy. */
-static bool may_have_taken_jobs(const struct upgrader *self, const struct job *job)
-{
-    struct ready_stream queue = *job->row->origin;
-    struct ready_facts texts;
-    int64_t created_ns = 0;
-    if (!setup_is_work_queue(&queue) || job->step.is_of_copy) {
-        return false;
-    }
-    ready_facts_begin(&texts, alloc_heap());
-    queue.consumer_list = NULL;
-    setup_query_consumers(api_in_account(self->creation->api, queue.account), &texts, &queue);
-    bool may_have =
-        queue.consumer_list == NULL || setup_mirror_obstacle(&self->facts, &queue) != NULL;
-    for (struct json_list list = json_list(json_span_text(queue.consumer_list), "");
-         json_list_object(&list);) {
-        may_have = may_have || (!json_is_true(list.item, "config.sourcing") &&
-                                json_get_time(list.item, "created", &created_ns) &&
-                                created_ns > self->creation->state->upgrades.found_ns);
-    }
-    ready_facts_end(&texts);
-    return may_have;
-}
-
 static bool has_request(const struct job *job)
 {
     return is_open(job) && job->step.action != UPGRADE_WAIT;
@@ -302,6 +340,7 @@ static void act(void *context, size_t index)
     } else if (job->step.action == UPGRADE_ADD_REPLICAS) {
         add_replicas(self, job);
     } else if (may_have_taken_jobs(self, job)) {
+        job->step.action = UPGRADE_STOP;
         give_up(job, SETUP_MIRROR_FAILED,
                 "may have taken jobs, because a consumer of its queue has changed; see \"farshore "
                 "status\"");
@@ -331,6 +370,27 @@ static enum fs_status work_locked(struct upgrader *self, void (*work)(void *cont
     lock_give(self->right.lock);
     self->right.lock = NULL;
     return status;
+}
+
+/* A mirror that stays needs no copy beside it, between which a failover would have to choose. */
+static bool has_spare_copy(const struct job *job)
+{
+    const struct upgrade_streams *now = &job->reads.now;
+    return job->row->yields_to_copy && job->row->state != SETUP_MIRROR_CREATED &&
+           job->step.action != UPGRADE_DELETE && now->mirror.config.is_mirror &&
+           now->copy.config.is_queue_copy;
+}
+
+static void delete_spare_copy(void *context, size_t index)
+{
+    struct upgrader *self = context;
+    struct job *job = &self->jobs[index];
+    char pages[STREAM_NAME_BYTES];
+    if (has_spare_copy(job) && !upgrade_is_in_run(&self->facts, job->row, job->problem) &&
+        send_change(self, job, JS_SUBJECT(JS_STREAM_DELETE, job->row->copy), NULL) &&
+        queue_copy_pages_name(job->row->copy, pages)) {
+        (void)send_change(self, job, JS_SUBJECT(JS_STREAM_DELETE, pages), NULL);
+    }
 }
 
 static void report(struct upgrader *self, const struct job *job)
@@ -378,12 +438,20 @@ static enum fs_status replace_batch(struct upgrader *self, struct err *err)
         report(self, &self->jobs[0]);
     }
     link_pace_leave(self->link, &self->ticket);
+    for (size_t i = 0; status == ST_OK && i < self->count; i++) {
+        if (has_spare_copy(&self->jobs[i])) {
+            return work_locked(self, delete_spare_copy, err);
+        }
+    }
     return status;
 }
 
 static void add_job(struct upgrader *self, struct setup_upgrade *row)
 {
-    self->jobs[self->count++] = (struct job){.row = row, .wait = wait_begin(WAIT_MIRROR_RECONNECT)};
+    self->jobs[self->count++] =
+        (struct job){.row = row,
+                     .wait = row->yields_to_copy ? wait_begin(WAIT_COPY_FED)
+                                                 : wait_begin(WAIT_MIRROR_RECONNECT)};
 }
 
 static void end_jobs(struct upgrader *self)

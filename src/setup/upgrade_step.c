@@ -20,7 +20,7 @@
 
 bool upgrade_is_current(const struct setup_upgrade *row, const struct stream_config *mirror)
 {
-    return mirror->mirror.is_quiet == row->is_quiet &&
+    return !row->yields_to_copy && mirror->mirror.is_quiet == row->is_quiet &&
            (!row->takes_window || queue_has_window(mirror->raw));
 }
 
@@ -100,6 +100,33 @@ static struct upgrade_step replace(const struct setup_upgrade *row,
     return (struct upgrade_step){UPGRADE_DELETE, deletes_copy, NULL};
 }
 
+/* Only an observer advances the copy, so its progress also proves that the queue stays protected. */
+static struct upgrade_step yield_to_copy(const struct setup_upgrade *row,
+                                         const struct upgrade_streams *now)
+{
+    const struct stream_info *copy = &now->copy;
+    if (!now->mirror.has_config) {
+        return copy->has_config ? (struct upgrade_step){UPGRADE_DONE, false, NULL}
+                                : (struct upgrade_step){UPGRADE_STOP, false, "it was deleted"};
+    }
+    const char *why = find_obstacle(row, &now->origin, &now->mirror);
+    if (why != NULL) {
+        return (struct upgrade_step){UPGRADE_STOP, false, why};
+    }
+    if (!copy->has_config) {
+        return (struct upgrade_step){UPGRADE_CREATE, true, NULL};
+    }
+    if (!copy->config.is_queue_copy || !stream_config_mirrors(&copy->config, row->origin->name)) {
+        return (struct upgrade_step){UPGRADE_STOP, false, "another stream has its copy's name"};
+    }
+    if (copy->state.last_seq < row->origin->last_seq) {
+        return (struct upgrade_step){
+            UPGRADE_WAIT, true,
+            "gets no jobs; run \"farshore setup logins\", and install the observer again"};
+    }
+    return (struct upgrade_step){UPGRADE_DELETE, false, NULL};
+}
+
 struct upgrade_step upgrade_next_step(const struct setup_upgrade *row,
                                       const struct upgrade_streams *now)
 {
@@ -109,6 +136,9 @@ struct upgrade_step upgrade_next_step(const struct setup_upgrade *row,
         origin->cluster.is_moving) {
         return (struct upgrade_step){UPGRADE_STOP, false,
                                      "its origin was deleted, fenced or moved"};
+    }
+    if (row->yields_to_copy) {
+        return yield_to_copy(row, now);
     }
     if (!now->mirror.has_config) {
         return now->copy.has_config ? (struct upgrade_step){UPGRADE_CREATE, false, NULL}

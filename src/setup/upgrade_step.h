@@ -7,6 +7,8 @@
  *   none       any         create the mirror
  *   current    any         delete the copy, once the mirror is complete
  *
+ * The mirror of a queue that gets a copy has only the first two rows.
+ *
  * Nothing else is stored, so any process can continue. Each state has a complete mirror, which a
  * failover promotes.
  */

@@ -16,7 +16,8 @@
 
 /*
  * Before a copy is created in its origin's JetStream: append the config to create it with. If the origin
- * takes a window, create the consumers first, and name the window in that config.
+ * takes a window, create the consumers first, and name the window in that config. For the copy of
+ * core/formats/queue_copy.h, create its pages instead.
  */
 enum fs_status queue_consumers_prepare(struct api *api, const struct api_right *right,
                                        const char *region, struct json_span config,

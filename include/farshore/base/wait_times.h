@@ -187,6 +187,8 @@ struct wait_time {
 #define WAIT_WATCHES WAIT_UP_TO(20000, 300)
 /* Without progress, for a mirror to catch up: it waits up to two minutes between attempts. */
 #define WAIT_MIRROR_RECONNECT WAIT_UP_TO(180000, 100)
+/* For an observer to find a queue's new copy, and to write its next page. */
+#define WAIT_COPY_FED WAIT_UP_TO(30000, 100)
 /* For the mirrors of a planned move to follow their origins. The run then ends without them. */
 #define WAIT_MIRRORS_FOLLOW WAIT_GROWING(60000, 100, 800)
 /* For a marker to be copied: a replicated mirror skips a gap one sequence at a time. */

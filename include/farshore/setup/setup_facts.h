@@ -65,6 +65,7 @@ struct setup_facts {
     char lowest_version[64], highest_version[64];  /* "" if unknown */
     char primary_version[64], standby_version[64]; /* the lowest of each; likewise */
     char login_error[ERR_TEXT_BYTES]; /* why a login's account is unknown; "" all are known */
+    bool copies_queues; /* a failover keeps names, so queues can have copies instead of mirrors */
     bool is_out_of_memory;
     bool primary_has_gates, standby_has_gates; /* and, once they were asked, working watchers */
     bool primary_is_tagged; /* each of its servers declares a gate, whatever the watchers report */

@@ -60,6 +60,9 @@ struct setup_mirrors {
 bool setup_mirrors_find(const struct setup_facts *facts, const struct config_list *accept_loss,
                         struct setup_mirrors *out);
 
+/* True if the origin gets a copy (core/formats/queue_copy.h) where it has no mirror. */
+bool setup_wants_copy(const struct setup_facts *facts, const struct ready_stream *origin);
+
 /* Does a pattern name the row's origin, in the account of either region? */
 bool setup_names_origin(const struct config_list *patterns, const struct setup_mirror *row);
 

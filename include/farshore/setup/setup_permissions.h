@@ -50,8 +50,9 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out);
  * withdrawn  gets the subjects of streams that have a mirror's name but must not be erased, such as a
  *            promoted mirror. An earlier output may have allowed them.
  */
-void setup_mirror_subjects(const struct config *config, const struct setup_account *account,
-                           struct strbuf *publish, struct strbuf *withdrawn);
+void setup_mirror_subjects(const struct config *config, const struct setup_facts *facts,
+                           const struct setup_account *account, struct strbuf *publish,
+                           struct strbuf *withdrawn);
 /* Across domains: what `check` needs of operator.app to test the link, and to store the result. */
 void setup_link_test_subjects(bool is_home, struct strbuf *publish, struct strbuf *subscribe);
 /* Those that change farshore's own streams, which an application in their account must be denied. */

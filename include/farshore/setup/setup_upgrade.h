@@ -3,6 +3,7 @@
  *
  * No update can change how a mirror reads its origin, and no stream can be renamed. So a move copy
  * (core/formats/move_copy.h) protects the origin while its mirror is deleted and created again.
+ * A queue's mirror gives way to the copy of core/formats/queue_copy.h instead.
  *
  * Source  docs/reference/mirrors.md "Replacing mirrors"
  */
@@ -23,8 +24,9 @@ struct setup_upgrade {
     bool is_quiet;                /* the kind that it should have */
     bool takes_window;            /* likewise; see core/formats/queue_window.h */
     bool is_tail;
-    int64_t stalled_ns; /* `created` of a mirror that has refused messages; 0: it has not */
-    bool is_begun;      /* an earlier setup has left the move copy */
+    bool yields_to_copy; /* it is deleted for good, and `copy` is the queue's copy */
+    int64_t stalled_ns;  /* `created` of a mirror that has refused messages; 0: it has not */
+    bool is_begun;       /* an earlier setup has left the move copy */
     enum setup_mirror_state state; /* MISSING: still to do; CREATED: done; SKIPPED: it must stay */
     char why[ERR_TEXT_BYTES];      /* the reason for the state, or what the replacement changes */
 };

@@ -302,7 +302,9 @@ enum fs_status bulk_get(struct bulk *bulk, const char *stream, const char *subje
                         uint64_t number, struct err *err)
 {
     TEXT_BUF(body);
-    JSON_PUT(&body, JSON_TEXT(from == BULK_LAST ? "last_by_subj" : "next_by_subj", subject),
+    JSON_PUT(&body,
+             JSON_IF(subject != NULL,
+                     JSON_TEXT(from == BULK_LAST ? "last_by_subj" : "next_by_subj", subject)),
              JSON_IF(from != BULK_LAST, JSON_UINT("seq", from)));
     const struct nats_outgoing message = {
         .subject = JS_SUBJECT(JS_MSG_GET, stream), .body = body.text, .body_bytes = body.length};

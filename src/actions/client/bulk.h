@@ -85,7 +85,7 @@ enum fs_status bulk_pull_to(struct bulk *bulk, const char *stream, const char *c
 #define BULK_LAST 0
 
 /* Request a subject's first message at or after the sequence `from`, or with BULK_LAST its last one,
- * from the stream's leader. The reply arrives under `number`. */
+ * from the stream's leader. Without a subject, only the message `from` will do. The reply arrives under `number`. */
 enum fs_status bulk_get(struct bulk *bulk, const char *stream, const char *subject, uint64_t from,
                         uint64_t number, struct err *err);
 

@@ -5,6 +5,7 @@
 #define FARSHORE_ACTIONS_STEP_STATE_H
 
 #include "actions/reconcile/copying.h"
+#include "actions/steps/mirrors/unfed_copy.h"
 #include "step.h"
 
 struct step_drain {
@@ -16,6 +17,7 @@ struct step_drain {
     char leader[256];      /* which reported that */
     uint64_t goal;         /* the origin's last sequence at the first check after the fence */
     uint64_t mirror_first; /* the mirror's first sequence at the first check; 0 if it had none */
+    struct unfed_copy unfed;
 };
 
 /* The state of COPY and ERASE. */

@@ -161,26 +161,34 @@ void empty_snapshot_finish(struct strbuf *snapshot, const char *stream, const ch
 
 /* ---- the archive of 2.15 ---- */
 
-static void put_archive_entry(struct strbuf *out, const char *path, struct json_span content)
+void empty_archive_add_message(struct strbuf *snapshot, const struct archive_message *message)
 {
-    /* The path's length, a time, a sequence, and the lengths of the headers and of the content. */
-    const uint64_t numbers[] = {strlen(path), 0, 0, 0, content.length};
+    /* The time is signed, so its lowest bit is the sign. */
+    const uint64_t numbers[] = {strlen(message->subject), (uint64_t)message->at_ns << 1,
+                                message->seq, message->headers.length, message->body.length};
     unsigned char header[ARRAY_COUNT(numbers) * VARINT_BYTES];
     size_t length = 0;
     for (size_t i = 0; i < ARRAY_COUNT(numbers); i++) {
         length += write_varint(header + length, numbers[i]);
     }
-    put_chunks(out, (const char *)header, length);
-    put_chunks(out, path, strlen(path));
-    put_chunks(out, content.text, content.length);
+    put_chunks(snapshot, (const char *)header, length);
+    put_chunks(snapshot, message->subject, strlen(message->subject));
+    put_chunks(snapshot, message->headers.text, message->headers.length);
+    put_chunks(snapshot, message->body.text, message->body.length);
 }
 
-void empty_archive_begin(struct strbuf *snapshot, uint64_t first_seq, uint64_t consumer_count)
+static void put_archive_entry(struct strbuf *out, const char *path, struct json_span content)
 {
-    uint64_t last_seq = first_seq > 0 ? first_seq - 1 : 0;
+    empty_archive_add_message(out, &(struct archive_message){.subject = path, .body = content});
+}
+
+void empty_archive_begin(struct strbuf *snapshot, uint64_t first_seq, uint64_t next_seq,
+                         uint64_t consumer_count)
+{
+    uint64_t last_seq = next_seq > 0 ? next_seq - 1 : 0;
     const char *state =
-        JSON_BODY(JSON_UINT("first_seq", last_seq + 1), JSON_UINT("last_seq", last_seq),
-                  JSON_UINT("consumer_count", consumer_count));
+        JSON_BODY(JSON_UINT("first_seq", first_seq > 0 ? first_seq : last_seq + 1),
+                  JSON_UINT("last_seq", last_seq), JSON_UINT("consumer_count", consumer_count));
     put_chunks(snapshot, "NATSARC1", 8);
     put_archive_entry(snapshot, "state.json", json_span_text(state));
 }

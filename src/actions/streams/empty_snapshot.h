@@ -38,12 +38,23 @@ void empty_snapshot_add_consumer(struct strbuf *snapshot, const char *name, stru
 void empty_snapshot_finish(struct strbuf *snapshot, const char *stream, const char *created);
 
 /*
- * The same in the format of 2.15: begin, add exactly that many consumers, and finish. A mirror that is
- * restored from it ignores its opt_start_seq, and starts at first_seq.
+ * The same in the format of 2.15: begin, add exactly that many consumers, then any messages in their order, and
+ * finish. first_seq is that of the first message, or 0. A mirror that is restored from it ignores its
+ * opt_start_seq, and goes on at next_seq.
  */
-void empty_archive_begin(struct strbuf *snapshot, uint64_t first_seq, uint64_t consumer_count);
+void empty_archive_begin(struct strbuf *snapshot, uint64_t first_seq, uint64_t next_seq,
+                         uint64_t consumer_count);
 void empty_archive_add_consumer(struct strbuf *snapshot, const char *name, struct json_span config,
                                 const struct snapshot_position *position);
+
+struct archive_message {
+    const char *subject;
+    uint64_t seq;
+    int64_t at_ns;                  /* UTC, and not negative */
+    struct json_span headers, body; /* any bytes; the headers as on the wire */
+};
+
+void empty_archive_add_message(struct strbuf *snapshot, const struct archive_message *message);
 void empty_archive_finish(struct strbuf *snapshot);
 
 /* Send the snapshot to the subject that STREAM.RESTORE returned, and end the restore. */

@@ -22,6 +22,7 @@
 struct link {
     bool is_elected;    /* it has several replicas, and a leader */
     bool is_current;    /* every replica is current, or away */
+    bool is_queue_copy; /* which has no link */
     uint64_t lag;       /* the sum of the replicas' lags */
     int64_t contact_ns; /* lower bound of its last contact; monotonic, 0 never */
     int64_t created_ns;
@@ -47,6 +48,7 @@ static struct link read_link(struct api *api, const char *region, const char *mi
         }
         link.contact_ns = info.mirror.active_ns >= 0 ? asked_ns - info.mirror.active_ns : 0;
         link.created_ns = info.created_ns;
+        link.is_queue_copy = info.config.is_queue_copy;
         if (info.has_created && !info.config.mirror.is_external) {
             (void)json_get_text(info.config.mirror.name, "", link.origin, sizeof(link.origin));
         }
@@ -83,6 +85,9 @@ enum fs_status mirror_link_restore(struct api *api, const struct api_right *righ
     for (struct wait wait = wait_begin(WAIT_MIRROR_LINK); !wait_is_over(&wait); wait_pause(&wait)) {
         struct link link = read_link(api, region, mirror, clock_mono_ns() > settled_ns);
         int64_t now_ns = clock_mono_ns();
+        if (link.is_queue_copy) {
+            return ST_OK;
+        }
         if (!link.is_current && link.lag < lag) { /* the followers of a large mirror take long */
             wait_restart(&wait);
         }

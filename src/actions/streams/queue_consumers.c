@@ -11,6 +11,7 @@
 
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/util/small_json.h"
@@ -133,10 +134,33 @@ static enum fs_status replace_window(struct json_span config, struct strbuf *out
     return create(ctx, info->config.is_queue, queue_window_for(&info->config, *flow));
 }
 
+/* The pages of an earlier copy of that name stay, and the observer empties them. */
+static enum fs_status create_pages(struct api *api, const struct api_right *right,
+                                   const char *region, struct json_span config, struct err *err)
+{
+    char name[STREAM_NAME_BYTES] = "";
+    API_REPLY(reply);
+    TEXT_BUF(pages);
+    TRY(queue_copy_put_pages(config, &pages, err));
+    (void)json_get_text(json_span_buf(&pages), "name", name, sizeof(name));
+    const struct api_request request = {
+        .region = region, .subject = JS_SUBJECT(JS_STREAM_CREATE, name), .body = pages.text};
+    TRY(api_change(api, right, &request, &reply, err));
+    if (reply.outcome == OUTCOME_OK || reply.code == JS_ERR_NAME_IN_USE) {
+        return ST_OK;
+    }
+    return err_set(err, reply.outcome == OUTCOME_REFUSED ? ST_REFUSED : ST_TIMEOUT,
+                   "cannot create %.200s: %.250s", name, reply.text);
+}
+
 enum fs_status queue_consumers_prepare(struct api *api, const struct api_right *right,
                                        const char *region, struct json_span config,
                                        struct strbuf *out, struct err *err)
 {
+    if (stream_config_of(config).is_queue_copy) {
+        strbuf_put_bytes(out, config.text, config.length);
+        return create_pages(api, right, region, config, err);
+    }
     struct queue_ctx ctx = begin(api, right, region, config, err);
     size_t start = out->length;
     enum fs_status status = query(&ctx, JS_STREAM_INFO, NULL, &ctx.info);

@@ -62,8 +62,7 @@ enum fs_status stored_message_query(struct api *api, const char *region, const c
     return stored_message_match(api, region, stream, from, json_span_text(NULL), reply, out, err);
 }
 
-/* A missing value is empty. */
-static bool put_base64(struct json_span value, struct strbuf *out)
+bool stored_message_put_bytes(struct json_span value, struct strbuf *out)
 {
     return value.length <= 2 ||
            (value.text[0] == '"' && nats_secret_decode(out, value.text + 1, value.length - 2));
@@ -105,10 +104,11 @@ bool stored_message_decode(struct json_span reply, struct strbuf *storage,
     strbuf_put_bytes(storage, subject, strlen(subject) + 1);
     size_t headers_at = storage->length;
     TEXT_BUF_IN(block, storage->alloc);
-    bool is_whole = put_base64(json_get(message, "hdrs"), &block) && !block.has_failed &&
-                    put_headers(&block, storage);
+    bool is_whole = stored_message_put_bytes(json_get(message, "hdrs"), &block) &&
+                    !block.has_failed && put_headers(&block, storage);
     size_t body_at = storage->length;
-    if (!is_whole || !put_base64(json_get(message, "data"), storage) || storage->has_failed) {
+    if (!is_whole || !stored_message_put_bytes(json_get(message, "data"), storage) ||
+        storage->has_failed) {
         return false;
     }
     out->subject = storage->text;

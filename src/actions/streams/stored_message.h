@@ -36,6 +36,9 @@ enum fs_status stored_message_fetch(struct api *api, const char *region, const c
                                     uint64_t from, struct strbuf *storage,
                                     struct stream_message *out, struct err *err);
 
+/* Append the bytes of a message's member "hdrs" or "data". A missing one is empty. False if it is malformed. */
+bool stored_message_put_bytes(struct json_span value, struct strbuf *out);
+
 /* Decode a STREAM.MSG.GET reply into out and storage. False if malformed or out of memory. */
 bool stored_message_decode(struct json_span reply, struct strbuf *storage,
                            struct stream_message *out);

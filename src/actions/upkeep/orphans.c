@@ -19,6 +19,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/number.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/json_out.h"
 #include "farshore/core/util/small_json.h"
@@ -69,7 +70,9 @@ static void report_action(struct orphans *self, const struct orphan *orphan, enu
     bool is_done = result == UPKEEP_DONE;
     char time[DURATION_TEXT_BYTES];
     duration_print_exact(time, self->options->keep_ns);
-    if (part == PART_TAIL && copy->action == orphan->copies[PART_MIRROR].action) {
+    bool has_saved_jobs = queue_copy_is_pages(copy->name) && copy->snapshot != NULL;
+    if (part == PART_TAIL && copy->action == orphan->copies[PART_MIRROR].action &&
+        !has_saved_jobs) {
         return;
     }
     if (copy->action == ORPHAN_KEEP) {

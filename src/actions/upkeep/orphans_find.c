@@ -16,6 +16,7 @@
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/health/view_coverage.h"
@@ -161,7 +162,9 @@ static void consider(const struct search *search, const struct listed_stream *co
     add_copy(row, is_mirror ? PART_MIRROR : PART_TAIL, copy->name, info, action);
     if (search->at != search->far && row->reservations == NULL) {
         row->reservations = find_reservations(search);
-    } else if (is_mirror && tail_mirror_name(origin, tail) &&
+    } else if (is_mirror &&
+               (found.config.is_queue_copy ? queue_copy_pages_name(copy->name, tail)
+                                           : tail_mirror_name(origin, tail)) &&
                (info = upkeep_list_find(&search->lists[search->at], tail)).length > 0) {
         add_copy(row, PART_TAIL, tail, info, action);
     }
@@ -293,6 +296,11 @@ enum fs_status orphans_prove(const struct orphans *self, struct orphan *orphan, 
     orphan->has_origin = evidence.origin.length > 0;
     orphan->copies[PART_MIRROR].action = evidence.of_mirror = orphan_judge(&evidence);
     evidence.copy = infos[PART_TAIL];
-    orphan->copies[PART_TAIL].action = orphan_judge(&evidence);
+    /* A queue's pages take the place of a tail mirror, and go with their copy. */
+    bool goes = infos[PART_TAIL].length > 0 && evidence.of_mirror > ORPHAN_WAIT &&
+                evidence.of_mirror != ORPHAN_KEEP;
+    orphan->copies[PART_TAIL].action = !mirror.is_queue_copy ? orphan_judge(&evidence)
+                                       : goes                ? evidence.of_mirror
+                                                             : ORPHAN_NONE;
     return ST_OK;
 }

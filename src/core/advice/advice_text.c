@@ -409,6 +409,9 @@ void next_text_stalled(const struct next_region *region, struct next_view *out)
     if (region->servers > 0 && 2 * region->servers_up <= region->servers) {
         SAY(out, "start the servers of ", region->name,
             ": too few are up for its streams to have leaders");
+    } else if (region->is_stalled_copy) {
+        SAY(out, "start the observer, or read its log: it copies no jobs into ");
+        text_name(out, region->stalled_name);
     } else {
         SAY(out, "check mirror ");
         text_name(out, region->stalled_name);

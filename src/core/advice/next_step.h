@@ -82,6 +82,7 @@ struct next_region {
     bool is_target_weak;       /* so few of its servers answer that its streams have no leader */
     /* Mirrors of its streams. unreported: UNKNOWN for a while. late: over the lag limit. */
     uint32_t asleep, stalled, unreported, late;
+    bool is_stalled_copy; /* stalled_name is a queue's copy */
     const char *asleep_name, *stalled_name, *unreported_name, *late_name;
     bool is_nudge_futile; /* it would help none of those that are asleep */
     struct stream_count

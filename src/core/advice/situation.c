@@ -104,7 +104,7 @@ static bool is_stuck(const struct model *model, const struct mirror_row *mirror)
     bool is_at_least = false;
     int64_t lag_ns = 0;
     if (mirror->state == MIRROR_LAST_KNOWN || mirror->state == MIRROR_ASLEEP ||
-        mirror->is_partial || origin->msgs <= 0 ||
+        mirror->is_partial || copy->traits.is_queue_copy || origin->msgs <= 0 ||
         judge_lag(model, mirror, &lag_ns, &is_at_least) <= 0) {
         return false;
     }
@@ -330,9 +330,11 @@ static void count_mirror(const struct model *model, const struct mirror_row *mir
     if (out->ignores_blips && mirror->state != MIRROR_CAUGHT_UP && mirror->attention.is_quiet) {
         return;
     }
-    if (mirror->state == MIRROR_ASLEEP) {
+    if (mirror->state == MIRROR_ASLEEP && !stream->traits.is_queue_copy) {
         count_asleep(model, mirror, region);
     } else if (mirror->state == MIRROR_STALLED || is_mirror_unreported(model, mirror)) {
+        region->is_stalled_copy =
+            region->stalled == 0 ? stream->traits.is_queue_copy : region->is_stalled_copy;
         region->stalled_name = region->stalled++ == 0 ? stream->stream : region->stalled_name;
     } else if (mirror->state == MIRROR_UNKNOWN && is_leaderless(model, stream) && is_led(origin)) {
         count_stream(&region->leaderless, stream->stream);

@@ -13,6 +13,7 @@
 #include "core/health/judge.h"
 #include "core/health/loss/fate_impl.h"
 #include "core/health/loss/write_peak.h"
+#include "core/health/mirrors/copy_contact.h"
 #include "core/health/mirrors/origin_break.h"
 #include "core/health/mirrors/orphans.h"
 #include "core/health/promotion/subject_drift.h"
@@ -233,6 +234,7 @@ static void apply_stream(struct model *model, const struct event *any)
     } else if (row->mirror == ROW_NONE && is_contiguous) {
         note_rate(row);
     }
+    queue_copy_note_sample(model, row);
     stream_evaluate_mirrors(model, stream);
 }
 
@@ -627,6 +629,7 @@ static void apply_stream_config(struct model *model, const struct event *any)
             monitor_read_config(event->raw, &model->mirrors[mirror].limits);
             identity_note_home(model, stream, model->mirrors[mirror].origin, event->raw);
             orphans_note_mirror(model, mirror);
+            queue_copy_note_sample(model, &model->streams[stream]);
             judge_mirror(model, mirror); /* its origin may be another one now */
         }
         return;
@@ -1041,6 +1044,7 @@ static const struct state_field stream_columns[] = {
     COLUMN_DERIVED("discards_new", traits.discards_new, STATE_BOOL),
     COLUMN_ADDED("skipped", skipped, STATE_I64),
     COLUMN_ADDED("skipped_at_ns", skipped_at_ns, STATE_I64),
+    COLUMN_ADDED("is_queue_copy", traits.is_queue_copy, STATE_BOOL),
 };
 #undef ROW
 

@@ -16,6 +16,7 @@
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/formats/tail_record.h"
@@ -46,8 +47,9 @@ bool drop_read_stream(struct json_span info, struct drop_stream *out)
     char name[STREAM_NAME_BYTES] = "";
     (void)json_get_text(config->name, "", name, sizeof(name));
     bool is_own = tail_mirror_origin(name) != NULL || home_marker_origin(name) != NULL ||
-                  tail_is_refused_name(name);
+                  tail_is_refused_name(name) || queue_copy_is_pages(name);
     *out = (struct drop_stream){.is_tail_mirror = tail_mirror_origin(name) != NULL,
+                                .is_pages = queue_copy_is_pages(name),
                                 .is_held = tail_mirror_is_held(config->raw, NULL),
                                 .is_restored = config->is_half_restored,
                                 .is_interest = config->retention == RETENTION_INTEREST,
@@ -81,6 +83,9 @@ static const char *doubt_holder(const struct drop *drop, const char *name,
     }
     if (drop->claim == DROP_COMPARED) {
         return text_equal(holder->mirrored, name) ? "is only its mirror" : NULL;
+    }
+    if (stream->is_pages) { /* they have only jobs that their queue has */
+        return NULL;
     }
     if (stream->is_tail_mirror) {
         return stream->is_held ? "has not received its unreplicated messages" : NULL;

@@ -8,6 +8,7 @@
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/ephemeral.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/stream_limits.h"
 
 #include <string.h>
@@ -168,7 +169,12 @@ bool jsz_decode_config(struct json_span config, struct jsz_config *out)
         {0},
     };
     *out = (struct jsz_config){.max_consumers = -1};
-    return json_decode(config, fields, out);
+    bool is_whole = json_decode(config, fields, out);
+    struct json_reader copied = json_reader(queue_copy_origin(out->subjects, out->metadata));
+    if (json_read_name(&copied, out->mirror.name, sizeof(out->mirror.name))) {
+        out->subjects = json_span(NULL, 0);
+    }
+    return is_whole;
 }
 
 /* ---- consumers ---- */

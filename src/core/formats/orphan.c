@@ -68,7 +68,9 @@ static enum orphan_action judge_with_origin(const struct orphan_evidence *eviden
         return ORPHAN_NONE;
     }
     bool is_outdated = false;
-    if (config->is_mirror) {
+    if (config->is_queue_copy) {
+        is_outdated = is_noted || copy->created_ns < origin.created_ns;
+    } else if (config->is_mirror) {
         is_outdated = is_noted || is_of_predecessor(evidence, &info.config, &origin, copy);
     } else if (evidence->of_mirror == ORPHAN_ARCHIVE) {
         is_outdated = is_noted || copy->created_ns < origin.created_ns;

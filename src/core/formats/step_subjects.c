@@ -11,6 +11,7 @@
 #include "farshore/base/assert.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/own_names.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/watcher_fetch.h"
 #include "farshore/core/health/view_subjects.h"
 
@@ -55,6 +56,8 @@
     UNFEEDS(queue), STREAM(SOMETIMES, "INFO." queue),                                              \
         CONSUMER(SOMETIMES, "DURABLE.CREATE." queue ".*"),                                         \
         CONSUMER(SOMETIMES, "RESET." queue ".*")
+/* What unfed_copy.h sends, beside its reads. */
+#define FILLS APP(SOMETIMES, PAGES_SUBJECT "{copy}.>"), STREAM(SOMETIMES, "PURGE.{copy}")
 /* step_create_mirror(), and mirror_link_restore() once the mirror has its replicas. */
 #define CREATES_MIRROR                                                                             \
     READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(SOMETIMES, "UPDATE.{stream}"),         \
@@ -121,7 +124,7 @@ DECLARE(verify,
 
 DECLARE(drain,
         LIST(READS_BOTH, JSZ(SOMETIMES), FETCHES("{stream}"), COUNTS("{expect}"),
-             STREAM(SOMETIMES, "MSG.GET.{expect}")),
+             STREAM(SOMETIMES, "MSG.GET.{expect}"), FILLS),
         .reclaim = MIRROR);
 DECLARE(shed_leaders, LIST(JSZ(REQUIRED))); /* and what RELIEVE declares */
 DECLARE(quiesce, LIST(JSZ(REQUIRED), STREAM(SOMETIMES, "INFO.{expect}"),
@@ -193,7 +196,7 @@ DECLARE(trial,
         .reclaim = ORIGIN);
 DECLARE(clone,
         LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), FETCHES("{expect}"),
-             FEEDS("{expect}"), STREAM(SOMETIMES, "DELETE.{stream}"),
+             FEEDS("{expect}"), FILLS, STREAM(SOMETIMES, "DELETE.{stream}"),
              STREAM(SOMETIMES, "RESTORE.{stream}"), APP(SOMETIMES, JS_RESTORE_CHUNK "{stream}.*"),
              LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES)),
         .reclaim = ORIGIN);

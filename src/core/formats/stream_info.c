@@ -13,6 +13,7 @@
 #include "farshore/core/formats/account_shares.h"
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/formats/move.h"
+#include "farshore/core/formats/queue_copy.h"
 
 /* Decode the reader's next value into a zeroed target, and return its span. */
 static struct json_span read_nested(struct json_reader *in, const struct json_field *fields,
@@ -141,8 +142,11 @@ static void derive_predicates(struct stream_config *config)
 {
     bool is_limited =
         config->max_msgs > 0 || config->max_bytes > 0 || config->discard_new_per_subject;
-    config->is_mirror = is_object(config->mirror.raw);
-    config->has_subjects = config->subjects.length > 0;
+    struct json_span copied = queue_copy_origin(config->subjects, config->metadata);
+    config->is_queue_copy = copied.length > 0;
+    config->mirror.name = config->is_queue_copy ? copied : config->mirror.name;
+    config->is_mirror = is_object(config->mirror.raw) || config->is_queue_copy;
+    config->has_subjects = config->subjects.length > 0 && !config->is_queue_copy;
     config->has_sources = config->sources.length > 0;
     config->is_queue = config->retention == RETENTION_WORKQUEUE;
     config->removes_acked = config->is_queue || config->retention == RETENTION_INTEREST;

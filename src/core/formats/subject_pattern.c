@@ -15,11 +15,11 @@ static const char *value_of(const char *placeholder, const struct subject_names 
 {
     const struct {
         const char *placeholder, *value;
-    } values[] = {{"{stream}", names->stream},     {"{expect}", names->expect},
-                  {"{consumer}", names->consumer}, {"{account}", names->account},
-                  {"{origin}", names->origin},     {"{interim}", names->interim},
-                  {"{tail}", names->tail},         {"{trial}", names->trial},
-                  {"{source}", names->source},     {"{refused}", names->refused}};
+    } values[] = {
+        {"{stream}", names->stream},   {"{expect}", names->expect}, {"{consumer}", names->consumer},
+        {"{account}", names->account}, {"{origin}", names->origin}, {"{interim}", names->interim},
+        {"{tail}", names->tail},       {"{trial}", names->trial},   {"{source}", names->source},
+        {"{refused}", names->refused}, {"{copy}", names->copy}};
     size_t i = 0;
     while (strncmp(placeholder, values[i].placeholder, strlen(values[i].placeholder)) != 0) {
         i++;

@@ -328,6 +328,20 @@ static void judge_reporting(struct ready_ctx *ctx, const struct observer_view *o
     }
 }
 
+static void judge_unfed(struct ready_ctx *ctx)
+{
+    static const struct ready_cause unfed = {
+        .consequence =
+            "If {primary} fails, the queues lose their new jobs, because no observer copies them.",
+        .list = ""};
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        if (ctx->facts->streams[i].is_queue_copy) {
+            ready_raise_for(ctx, READY_STOP, unfed);
+            return;
+        }
+    }
+}
+
 /* Without an observer, only a farshore process that saw the region fail can fail it over. */
 static void check_observer(struct ready_ctx *ctx)
 {
@@ -359,10 +373,12 @@ static void check_observer(struct ready_ctx *ctx)
         return;
     case OBSERVER_OLD:
         ready_raise(ctx, READY_WARN);
+        judge_unfed(ctx);
         REMEDY(ctx, "restart the observer on its host: systemctl restart farshore-observe");
         return;
     case OBSERVER_NONE:
         ready_raise_for(ctx, READY_WARN, no_observer);
+        judge_unfed(ctx);
         REMEDY(ctx, "run `farshore observe` as a service outside the primary: `farshore setup "
                     "unit` prints its systemd unit");
         return;

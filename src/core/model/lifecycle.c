@@ -9,6 +9,7 @@
 #include "farshore/base/text.h"
 #include "farshore/core/formats/listed.h"
 #include "farshore/core/formats/move.h"
+#include "farshore/core/formats/stream_info.h"
 #include "farshore/core/model/strategy.h"
 
 /* clang-format off */
@@ -147,7 +148,7 @@ static_assert(VERBS <= 32, "a bit for each verb");
 
 enum stream_role stream_role_of(const struct strategy *strategy, struct json_span config)
 {
-    if (json_has(config, "mirror")) {
+    if (stream_config_of(config).is_mirror) {
         return STREAM_IS_MIRROR;
     }
     if (config_is_fenced(config.text, config.length)) {
@@ -169,8 +170,9 @@ enum stream_role move_role(const struct strategy *strategy, const struct move_si
     if (side->presence != MOVE_PRESENT) {
         return roles[side->presence];
     }
-    bool is_stranger = mirror_of != NULL && json_has(config, "mirror") &&
-                       !json_is_text(config, "mirror.name", mirror_of);
+    const struct stream_config own = stream_config_of(config);
+    bool is_stranger =
+        mirror_of != NULL && own.is_mirror && !stream_config_mirrors(&own, mirror_of);
     return is_stranger ? STREAM_IS_STRANGER : stream_role_of(strategy, config);
 }
 

@@ -10,6 +10,7 @@
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/copy_compare.h"
 #include "farshore/core/formats/orphan.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/util/json_decode.h"
 #include "farshore/core/util/wide.h"
 
@@ -26,7 +27,7 @@ void stream_traits_read(const char *raw, struct stream_traits *out)
     struct config {
         struct stream_traits traits;
         char retention[16], storage[16], discard[16];
-        struct json_span subjects, sources, mirror;
+        struct json_span subjects, sources, mirror, metadata;
     } config = {.retention = "limits"};
     static const struct json_field fields[] = {
         {"max_msgs", JSON_AS_I64(struct config, traits.max_msgs)},
@@ -45,6 +46,7 @@ void stream_traits_read(const char *raw, struct stream_traits *out)
         {"subjects", JSON_AS_SPAN(struct config, subjects)},
         {"sources", JSON_AS_SPAN(struct config, sources)},
         {"mirror", JSON_AS_SPAN(struct config, mirror)},
+        {"metadata", JSON_AS_SPAN(struct config, metadata)},
         {0},
     };
     if (!json_decode(json_span_text(raw), fields, &config)) {
@@ -62,6 +64,7 @@ void stream_traits_read(const char *raw, struct stream_traits *out)
     out->discards_new = strcmp(config.discard, "new") == 0;
     out->drops_consumed = strcmp(config.retention, "limits") != 0;
     out->is_work_queue = strcmp(config.retention, "workqueue") == 0;
+    out->is_queue_copy = queue_copy_origin(config.subjects, config.metadata).length > 0;
     /* Most configs lack the mark, and need no second pass. */
     out->is_auto = strstr(raw, AUTO_MARK_KEY) != NULL && auto_mark_is_set(json_span_text(raw));
     out->deleted_at_ns = out->is_auto ? orphan_read_time(json_span_text(raw)) : 0;
@@ -82,7 +85,7 @@ static bool is_smaller(int64_t limit, int64_t than)
 const char *stream_traits_smaller(const struct stream_traits *mirror,
                                   const struct stream_traits *origin)
 {
-    if (!origin->is_known) {
+    if (!origin->is_known || mirror->is_queue_copy) {
         return NULL;
     }
     /* An interest mirror lacks its origin's consumers, so it drops more even than an interest stream. */

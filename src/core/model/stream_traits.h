@@ -19,8 +19,9 @@ struct stream_traits {
     bool is_aggregate;   /* it has sources and no subjects */
     bool drops_consumed; /* its retention is not `limits` */
     bool is_work_queue;
-    bool is_auto;      /* it has the observer's mark */
-    bool answers_gets; /* of a mirror: the direct gets for its origin's name */
+    bool is_queue_copy; /* it has no messages, and its jobs are in its pages (queue_copy.h) */
+    bool is_auto;       /* it has the observer's mark */
+    bool answers_gets;  /* of a mirror: the direct gets for its origin's name */
     bool has_rollups, has_ttls;
     bool has_start;  /* of a mirror: opt_start_seq or opt_start_time */
     bool has_filter; /* of a mirror: a filter or a transform, even one that changes nothing */

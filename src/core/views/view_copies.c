@@ -203,3 +203,46 @@ bool view_lower_limit(const struct model *model, size_t *at, struct lower_limit_
     }
     return false;
 }
+
+/* ---- the copies of queues ---- */
+
+static int64_t find_least_space(const struct model *model, const struct stream_row *copy)
+{
+    int64_t least = INT64_MAX;
+    for (uint32_t i = 0; i < model->server_count; i++) {
+        const struct server_row *server = &model->servers[i];
+        const struct storage_use *use = &server->storage[copy->traits.is_in_memory];
+        if (server->name != NULL && server->region == copy->region && use->limit_bytes > 0) {
+            least = wide_least(least, wide_minus(use->limit_bytes, use->bytes));
+        }
+    }
+    return least < INT64_MAX ? least : -1;
+}
+
+bool view_queue_copy(const struct model *model, size_t *at, struct queue_copy_view *out)
+{
+    while (*at < model->mirror_count) {
+        const struct mirror_row *row = &model->mirrors[(*at)++];
+        if (row->is_gone || !model->streams[row->stream].traits.is_queue_copy) {
+            continue;
+        }
+        const struct stream_row *copy = &model->streams[row->stream];
+        const struct stream_row *queue = &model->streams[row->origin];
+        if (copy->gone_mono_ns != NEVER || queue->gone_mono_ns != NEVER ||
+            copy->region == ROW_NONE || queue->region == ROW_NONE ||
+            origin_break_of(model, row) >= ORIGIN_THROWN_BACK) {
+            continue;
+        }
+        *out = (struct queue_copy_view){
+            .account = copy->account,
+            .copy = copy->stream,
+            .region = model->regions[copy->region].name,
+            .queue = queue->stream,
+            .queue_region = model->regions[queue->region].name,
+            .digest = hash_messages(HASH_SEED ^ (uint64_t)copy->created_ns, queue),
+            .is_stalled = row->state == MIRROR_STALLED || row->state == MIRROR_ASLEEP,
+            .free_bytes = find_least_space(model, copy)};
+        return true;
+    }
+    return false;
+}

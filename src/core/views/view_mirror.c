@@ -119,6 +119,9 @@ static const char *hint_of(const struct model *model, const struct mirror_row *r
     }
     const struct link_row *link = model_find_link(model, origin->region, mirror->region);
     bool is_fresh = row->state == MIRROR_STALLED && link != NULL && link->state == LINK_UP;
+    if (is_fresh && mirror->traits.is_queue_copy) {
+        return "no observer copies the jobs; if one runs, its log says why";
+    }
     return is_fresh ? "its origin and the gateway are up: disk full?" : NULL;
 }
 

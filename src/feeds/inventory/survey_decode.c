@@ -21,6 +21,7 @@
 #include "farshore/core/formats/permission.h"
 #include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/rehearsal.h"
+#include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/wide.h"
 
@@ -160,6 +161,7 @@ static void take_config(struct ready_facts *facts, struct json_span raw, struct 
     row->origin = text_or_null(facts, config.mirror.name);
     row->external = text_or_null(facts, config.mirror.external_api);
     row->is_filtered = config.mirror.is_filtered;
+    row->is_queue_copy = stream_config_of(raw).is_queue_copy;
     row->retention = text_or_null(facts, config.retention);
     row->storage = text_or_null(facts, config.storage);
     monitor_read_metadata(config.metadata, &limits);

@@ -20,7 +20,7 @@ import time
 from audit import Disk
 from bandwidth import CATCHUP_MIB, Link, NarrowRelay
 from checks import ApiError, retry
-from deployment import ACCOUNT, Deployment, is_regional
+from deployment import ACCOUNT, Deployment, as_mirror, copy_names, is_regional
 from leaf_deployment import Domains, other_of
 from on_call import FAILED_OVER, OWN_STREAMS, TAIL, Incident, portable
 from operator_mode import ACCOUNT_LIMITS, JETSTREAM_LIMITS, write_private
@@ -96,7 +96,7 @@ class Site(Incident):
 
     def read_configs(self, server):
         report = retry(server, lambda: self.monitor(server, "jsz?accounts=true&streams=true&config=true"))
-        return [row["config"] for account in report.get("account_details", ()) for row in account.get("stream_detail", ())
+        return [as_mirror(row["config"]) for account in report.get("account_details", ()) for row in account.get("stream_detail", ())
                 if row.get("config")]
 
     def list_configs(self, region):
@@ -184,7 +184,13 @@ class Site(Incident):
         return [os.path.join(self.dir, name) for name in self.regions[region]]
 
     def find_stream(self, name, _region):
-        return self.read("STREAM.INFO." + name)
+        """The name of a mirror also finds a queue's copy."""
+        info = self.read("STREAM.INFO." + (self.mirror_of(name.removesuffix(self.suffix)) if name.endswith(self.suffix) else name))
+        return {**info, "config": as_mirror(info["config"])}
+
+    def read_copied(self, _entries):
+        """By queue, the last sequence of its copy, which keeps no finished job."""
+        return {}
 
     def read_copies(self):
         """Evidence.configs and Evidence.tail_messages. Across domains, a move makes a new mirror from the origin's config."""
@@ -330,15 +336,21 @@ class SuperClusterSite(Site):
         """The places from which applications declare the streams of that region."""
         return [place for place in self.places if self.regions[place][0] in self.running]
 
+    def read_copied(self, entries):
+        copies = {entry["name"]: self.mirror_of(entry["name"]) for entry in entries}
+        return {name: self.info(copy)["state"]["last_seq"] for name, copy in copies.items() if copy in copy_names(name)}
+
     def read_copies(self):
         def comparable(config):
             """Also without the sequence at which it starts."""
             return {**portable(config), "mirror": config.get("mirror", {}).get("name"),
                     "sources": [source["name"] for source in config.get("sources", ())]}
 
-        present, configs, tail_messages = self.names(), {}, {}
+        present, configs, tail_messages = set(self.names()), {}, {}
         for name, origin in self.origins.items():
-            infos = {copy: self.info(copy) for copy in (name + self.suffix, TAIL + name) if copy in present}
+            has_copy = not present.isdisjoint(copy_names(name))
+            infos = {copy: self.find_stream(copy, None) for copy in (name + self.suffix, TAIL + name)
+                     if copy in present or (has_copy and copy.endswith(self.suffix))}
             configs[name] = {copy: comparable(info["config"]) for copy, info in infos.items()}
             if TAIL + name in infos and origin.get("retention") == "limits":
                 tail_messages[name] = infos[TAIL + name]["state"]["messages"]
@@ -349,10 +361,13 @@ class SuperClusterSite(Site):
         found = []
         try:
             wanted, optional = self.all_names | self.all_regional, self.tenants.own_names(goal)
-            optional |= {copy for name in self.deleted_queues for copy in (name + self.suffix, TAIL + name)}
+            optional |= {copy for name in self.deleted_queues for copy in (name + self.suffix, TAIL + name, *copy_names(name))}
             tails = {TAIL + name for name in (*self.origins, *self.sourcing)}
             optional |= tails if optional else set()  # a tenant in memory gets one, and `setup` then all others
             present = set(self.read("STREAM.NAMES")["streams"])
+            for name in self.origins:  # a move gives a queue's copy and its pages the other name
+                if wanted & copy_names(name):
+                    wanted = wanted - copy_names(name) | {(copy := self.mirror_of(name)), "FARSHORE_PAGES_" + copy}
             wanted -= tails - present  # with gates, NEXT does not ask for one that a stopped run deleted
             changed = (present - (optional - wanted)) ^ wanted
             if changed := {name for name in changed if goal != FAILED_OVER or not is_regional(name)}:

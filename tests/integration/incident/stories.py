@@ -348,8 +348,13 @@ class Story:
 
     def note_mirrors(self):
         """Records what the outage has left."""
-        events = self.workload.read("west", self.site.suffix, self.site.streams + self.tenants.note_crash())
+        entries = self.site.streams + self.tenants.note_crash()
+        copied = self.site.read_copied(entries)
+        events = self.workload.read("west", self.site.suffix, [entry for entry in entries if entry["name"] not in copied])
         self.outage.replicated = list_ids(events)
+        for event in self.workload.events():
+            if event["event"] == "written" and event["stream"] in copied and event["seq"] <= copied[event["stream"]]:
+                self.outage.replicated[event["stream"]].append(event["id"])
         self.outage.values = {(event["stream"], event["key"]): event["id"] for event in events if event["event"] == "value"}
 
     def accept_late_tenants(self):

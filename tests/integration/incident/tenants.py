@@ -10,7 +10,7 @@ import time
 
 from audit import Copies, find_misplaced
 from checks import retry
-from deployment import ACCOUNT
+from deployment import ACCOUNT, copy_names
 from on_call import FAILED_OVER, TAIL
 from workload import allow_overwrites, bucket, stream
 
@@ -173,7 +173,8 @@ class Tenants:
 
     def own_names(self, goal):
         """Of the streams that may exist for them between runs. One that a failover has created empty has a marker until it is home."""
-        names = {name for entry in self.entries for name in (entry["name"], entry["name"] + self.site.suffix, TAIL + entry["name"])}
+        names = {name for entry in self.entries for name in (entry["name"], entry["name"] + self.site.suffix, TAIL + entry["name"],
+                                                               *copy_names(entry["name"]))}
         return names | {"FARSHORE_HOME_" + entry["name"] for entry in self.entries if entry["moment"] == "late" and goal == FAILED_OVER}
 
     def problems(self, goal):

@@ -24,6 +24,7 @@ from testbed import Testbed
 
 ACCOUNT = "SHOP"
 BUCKET = {"allow_direct": True, "allow_rollup_hdrs": True, "discard": "new"}
+COPY_SUFFIXES = ("_COPY", "_COPY2")
 ORIGINS = {
     "ORDERS": {"subjects": ["orders.>"], "max_age": 72 * 3600 * 10**9, "allow_direct": True, "metadata": {"team": "shop"}},
     "JOBS": {"subjects": ["jobs.>"], "retention": "workqueue"},
@@ -36,6 +37,19 @@ CLIENTS = {
     "KV_PREFS": ("kv:PREFS",),
     "OBJ_FILES": ("object:FILES",),
 }
+
+
+def copy_names(queue):
+    """The names that a queue's copy and its pages can have."""
+    return {prefix + queue + suffix for prefix in ("", "FARSHORE_PAGES_") for suffix in COPY_SUFFIXES}
+
+
+def as_mirror(config):
+    """A queue's copy gets the name and the origin of a mirror, so that one check serves both. Other configs stay as they are."""
+    queue = (config.get("metadata") or {}).get("farshore.copy_of")
+    if not queue or config.get("subjects") != ["_COPY." + config["name"]]:
+        return config
+    return {**config, "name": queue + "_MIRROR", "subjects": [], "mirror": {"name": queue}}
 
 
 def is_regional(name):
@@ -196,6 +210,11 @@ class Deployment(Testbed):
     def names(self):
         return [name for name in self.ask("STREAM.NAMES")["streams"] if not is_regional(name)]
 
+    def mirror_of(self, name):
+        """The name of the stream's mirror, or of a queue's copy."""
+        present = self.names()
+        return next((name + suffix for suffix in COPY_SUFFIXES if name + suffix in present), name + "_MIRROR")
+
     def regional_names(self):
         return set(filter(is_regional, self.ask("STREAM.NAMES")["streams"]))
 
@@ -213,7 +232,7 @@ class Deployment(Testbed):
     def wait_until_mirrored(self):
         """A mirror passes a failover's gap in the sequences only with a later message, so it suffices that the origin has none."""
         def has_all(name, origin):
-            mirror = self.info(name + "_MIRROR")["state"]
+            mirror = self.info(self.mirror_of(name))["state"]
             if mirror["last_seq"] >= origin["last_seq"]:
                 return True
             later = self.request("$JS.API.STREAM.MSG.GET." + name, {"seq": mirror["last_seq"] + 1, "next_by_subj": ">"}) or {}

@@ -211,7 +211,8 @@ def sourced(farshore, _stop_at):
         site.publish("orders.a", ["old-1", "old-2"], "east")
         retry("the old jobs", lambda: jobs("east")[-2:] == ["old-1", "old-2"])
         text = site.farshore("setup", "--mirrors").stdout
-        check("setup prints the entry", f'{{stream: "{ACCOUNT}/FED", risk: empty' in text, text)
+        offer = f"copy {ACCOUNT}/FED_COPY" if server_version() >= (2, 15) else f'{{stream: "{ACCOUNT}/FED", risk: empty'
+        check("setup offers a copy, or prints the entry", offer in text, text)
         site.accept_empty(FED=1000)
         with contextlib.closing(site.client(ACCOUNT, "east")) as reader:
             reader.send("SUB audit 99\r\n")

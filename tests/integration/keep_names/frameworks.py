@@ -280,7 +280,7 @@ def crash(site):
     site.watcher.kill()
     site.lose("east")
     for pod in site.pods:
-        mirrored = site.info(pod.name + site.suffix)["state"]["last_seq"]
+        mirrored = site.info(site.mirror_of(pod.name))["state"]["last_seq"]
         pod.unreplicated = {message.number for message in pod.published if message.seq > mirrored}
     return began
 
@@ -293,7 +293,7 @@ def fail_over(site, stop_at):
         with open(fifo, "wb"):
             os.unlink(fifo)  # the fence watchdog inherits the run's environment, and must not be held
             time.sleep(HOLD_S)
-            interim.extend(pod.name for pod in site.pods if pod.published[-1].stream == pod.name + site.suffix)
+            interim.extend(pod.name for pod in site.pods if pod.published[-1].stream in (pod.name + site.suffix, pod.name + "_COPY"))
 
     os.mkfifo(fifo)
     threading.Thread(target=hold, daemon=True).start()

@@ -23,7 +23,7 @@ ORIGINS = {"JOBS": {"subjects": ["jobs.>"], "max_consumers": 1, **QUEUE}}
 
 
 class Queues(Deployment):
-    """`farshore setup` creates the mirrors."""
+    """The queues have mirrors instead of copies, as those from 0.8.0."""
 
     def __init__(self, farshore, origins=None, has_tails=True):
         super().__init__(farshore, servers=3, origins=origins or ORIGINS, has_tails=has_tails, has_arbiter=False)
@@ -33,7 +33,9 @@ class Queues(Deployment):
         self.add_worker(name)
 
     def set_up(self, *options):
-        super().set_up("--mirrors", *options)
+        done = self.set_up_queue_mirrors(*options)
+        check("the queues get mirrors", done.returncode == 0, done.stdout)
+        super().set_up()
 
     def add_worker(self, queue="JOBS"):
         config = {"durable_name": "runner", "ack_policy": "explicit"}
@@ -115,7 +117,7 @@ def releases(farshore):
         site.ask("CONSUMER.DELETE.JOBS." + HOLD)
         found = site.checks()["retention"]
         check("`check` names the missing hold", found["result"] == "WARN" and HOLD in json.dumps(found), found)
-        done = site.farshore("setup", "--mirrors", "--yes")
+        done = site.set_up_queue_mirrors()
         check("`setup` creates it again", done.returncode == 0 and HOLD in site.consumers() and not site.is_armed(), done.stdout)
 
         site.publish("jobs.a", ["waits in the move"])

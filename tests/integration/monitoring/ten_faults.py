@@ -122,8 +122,7 @@ class Site(Distant, Testbed):
         hooks = [{"name": "chat", "type": "slack", "url": f"{self.receiver.url}/slack/all"},
                  {"name": "bus", "type": "json", "url": f"{self.receiver.url}/json/all"}]
         self.configure(regions=regions, verdict={"hold": "60s", "clear": "15s"}, notifications={"webhooks": hooks},
-                       failover={"keep_names": True, "accept_two_regions": "there is no third site",
-                                 "accept": [{"stream": "APP/EMAILS", "risk": "empty", "limit": 1000, "reason": "too small for a mirror"}]})
+                       failover={"keep_names": True, "accept_two_regions": "there is no third site"})
         for name, config in STREAMS.items():
             self.add_stream("app", "east", name, subjects=[name.lower() + ".>"], **config)
         for stream, name in CONSUMERS.items():

@@ -93,7 +93,7 @@ def set_up(site):
              {"stream_name": "JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
     site.add_stream("app", "west", "OWN_COPY", mirror={"name": "OWN"}, num_replicas=1)
     site.install_logins()
-    retry("the mirrors", lambda: site.farshore("setup", "--mirrors", "--yes").returncode == 0)
+    retry("the mirrors", lambda: site.set_up_queue_mirrors().returncode == 0)
     return site.client("app", "east")
 
 

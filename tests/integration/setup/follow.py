@@ -73,7 +73,7 @@ def add(client, name, region, **config):
     client.add(name, region, subjects=[name.lower() + ".>"], **config)
 
 
-def can_mirror_queues(client):
+def copies_queues(client):
     return tuple(map(int, client.must("$SYS.REQ.USER.INFO")["server"]["ver"].split(".")[:2])) >= (2, 15)
 
 
@@ -120,11 +120,13 @@ def new_streams(site):
     wait_for(east, "T_WEST_MIRROR")
 
     add(east, "T_JOBS", "east", retention="workqueue")
+    if copies_queues(east):
+        east.publish("t_jobs.a", 3)
+        wait_for(east, "T_JOBS_COPY")
+        east.wait_for_sequence("T_JOBS_COPY", 3)
+        return
     retry("the queue's warning", lambda: "APP/T_JOBS gets no mirror" in log_of(observer))
     retry("an observer that leaves a skipped queue alone", lambda: is_idle(observer, 15), 90)
-    if can_mirror_queues(east):
-        add_worker(east, "T_JOBS")
-        wait_for(east, "T_JOBS_MIRROR")
     expect("the queue's warning was logged once", log_of(observer).count("APP/T_JOBS gets no mirror") == 1, log_of(observer))
 
 
@@ -261,13 +263,12 @@ def queues(site, east):
     for name, retention in (("T_JOBS", "workqueue"), ("T_EVENTS", "interest")):
         add(east, name, "east", retention=retention)
         add_worker(east, name)
-    wait_for(east, "T_EVENTS_MIRROR")
-    if can_mirror_queues(east):
-        wait_for(east, "T_JOBS_MIRROR")
+    copies = ("T_EVENTS_COPY", "T_JOBS_COPY") if copies_queues(east) else ("T_EVENTS_MIRROR",)
+    wait_for(east, *copies)
     east.must("$JS.API.CONSUMER.DELETE.T_JOBS.worker")
     east.publish("t_jobs.a", 5)
     east.publish("t_events.a", 5)
-    east.wait_for_sequence("T_EVENTS_MIRROR", 5)
+    east.wait_for_sequence(copies[0], 5)
     expect("a new worker gets the jobs that arrived without one", add_worker(east, "T_JOBS")["num_pending"] == 5)
     expect("a mirror takes nothing from an interest stream's consumer", east.info("T_EVENTS")["state"]["messages"] == 5)
     east.must("$JS.API.CONSUMER.DELETE.T_EVENTS.worker")
@@ -289,7 +290,7 @@ def ordinary_day(site):
         add(east, name, "east")
     retry("the budget's warning", lambda: "would use 17 of the 32 streams" in warnings(site).get("no-room", ""))
     retry("an idle observer", lambda: is_idle(observer, 3), 60)
-    made = {name for name in names(east) if "FARSHORE" in name or name.endswith("_MIRROR")}
+    made = {name for name in names(east) if "FARSHORE" in name or name.endswith(("_MIRROR", "_COPY"))}
     expect("farshore has half of the account's streams", len(made) == 16, made)
     status = site.farshore("status")
     expect("status says why", status.returncode == 1 and "copies.auto_mirror_share" in status.stdout, status.stdout)

@@ -77,7 +77,6 @@ def deploy_as_before(site):
     add_old_mirror(site, "SHOP", "ORDERS")
     site.api("SHOP", "west", "CONSUMER.CREATE.KV_READ_MIRROR.reader",
              {"stream_name": "KV_READ_MIRROR", "config": {"durable_name": "reader"}})
-    add_queue(site)
     site.api("SHOP", "east", "STREAM.PURGE.KV_SESSIONS")
     site.api("SHOP", "east", "STREAM.DELETE.KV_AGAIN")
     site.add_stream("SHOP", "east", "KV_AGAIN", subjects=["$KV.AGAIN.>"], **BUCKET)
@@ -120,14 +119,20 @@ def a_killed_upgrade_is_finished(site, west, stop_at):
         config = west.info(name)["config"]
         expect(name + " is quiet, marked and replicated",
                is_quiet(west, name) and "farshore.auto" in config["metadata"] and config["num_replicas"] == 3, config)
-    mirror, tail = west.info("JOBS_MIRROR"), west.info("FARSHORE_TAIL_JOBS")["config"]
-    expect("the queue's copies have consumers of their own",
-           "consumer" in mirror["config"]["mirror"] and "consumer" in tail["sources"][0], mirror, tail)
-    expect("the queue and its mirror have every job", mirror["state"]["messages"] == west.info("JOBS")["state"]["messages"] == 5, mirror)
     expect("the others were not replaced", untouched == {name: west.info(name)["created"] for name in untouched})
     marked = {name for name in (*untouched, "ORDERS_MIRROR") if "farshore.auto" in west.info(name)["config"]["metadata"]}
     expect("only farshore's mirrors are marked", marked == {"KV_PRICES_MIRROR", "ORDERS_MIRROR"}, marked)
     expect("nothing is outdated any more", site.farshore(*UPGRADE).returncode == 0)
+
+
+def a_queues_mirror_gets_a_window(site, west):
+    """Only if names are not kept. keep_names/queue_copy.py has the other case."""
+    add_queue(site)
+    done = site.set_up_queue_mirrors("--streams", "SHOP/JOBS", "--adopt", "SHOP/JOBS_MIRROR")
+    mirror, tail = west.info("JOBS_MIRROR"), west.info("FARSHORE_TAIL_JOBS")["config"]
+    expect("the queue's copies have consumers of their own",
+           "consumer" in mirror["config"]["mirror"] and "consumer" in tail["sources"][0], done.stdout, mirror, tail)
+    expect("the queue and its mirror have every job", mirror["state"]["messages"] == west.info("JOBS")["state"]["messages"] == 5, mirror)
 
 
 def no_read_is_old(west):
@@ -209,6 +214,7 @@ def main():
         with site.client("SHOP", "west") as west:
             the_upgrade_is_listed(site, west)
             a_killed_upgrade_is_finished(site, west, os.path.abspath(sys.argv[2]))
+            a_queues_mirror_gets_a_window(site, west)
             no_read_is_old(west)
         check_tests_the_import(site)
         a_failover_serves_gets(site)

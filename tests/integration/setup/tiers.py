@@ -80,22 +80,22 @@ def space(nats):
 
 
 def queues(nats, out, version):
-    safe = ["NEWS"] + (["JOBS"] if version >= (2, 15) else [])
-    expect("exactly the safe queues get a mirror",
-           {name for name in nats.names("BIG") if "MIRROR" in name} == {name + "_MIRROR" for name in safe}, out)
-    client = nats.client("BIG", "east")
-    for name in safe:
-        client.request(name, "waiting")
-        retry(f"the message in the mirror of {name}", lambda name=name: nats.info("BIG", name + "_MIRROR")["state"]["messages"] == 1, 60)
-        expect(f"{name} keeps the message that its mirror has copied", nats.info("BIG", name)["state"]["messages"] == 1)
-    if "JOBS" not in safe:
-        entry = out[out.index("\nfailover:\n"):].partition("\n\n")[0]
-        with open(os.path.join(nats.dir, "farshore.yaml"), "r+", encoding="utf-8") as file:
-            text = file.read().replace("\nfailover:\n", entry + "\n")
-            file.seek(0)
-            file.write(text)
-        out = nats.farshore("setup", "--mirrors")[1]
-        expect("the printed entry is valid, and settles the queue", "skipped  BIG/JOBS" in out and "risk: empty" not in out, out)
+    made = {name for name in nats.names("BIG") if "MIRROR" in name or "COPY" in name}
+    if version >= (2, 15):
+        expect("each queue gets a copy and its pages",
+               made == {prefix + name + "_COPY" for prefix in ("", "FARSHORE_PAGES_") for name in ("JOBS", "NEWS")}, out)
+        return
+    expect("only the safe queue gets a mirror", made == {"NEWS_MIRROR"}, out)
+    nats.client("BIG", "east").request("NEWS", "waiting")
+    retry("the message in the mirror of NEWS", lambda: nats.info("BIG", "NEWS_MIRROR")["state"]["messages"] == 1, 60)
+    expect("NEWS keeps the message that its mirror has copied", nats.info("BIG", "NEWS")["state"]["messages"] == 1)
+    entry = out[out.index("\nfailover:\n"):].partition("\n\n")[0]
+    with open(os.path.join(nats.dir, "farshore.yaml"), "r+", encoding="utf-8") as file:
+        text = file.read().replace("\nfailover:\n", entry + "\n")
+        file.seek(0)
+        file.write(text)
+    out = nats.farshore("setup", "--mirrors")[1]
+    expect("the printed entry is valid, and settles the queue", "skipped  BIG/JOBS" in out and "risk: empty" not in out, out)
 
 
 def canary(nats):

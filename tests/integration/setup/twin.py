@@ -5,9 +5,6 @@ Usage: twin.py FARSHORE [SEED [ROUNDS]]
 
 Two equal deployments of two regions of three run the seeded applications in twin_app. One of them has been set up by the commands of
 docs/start/setup.md. A round takes about 5 s.
-
-A delete can precede the hold, so that the mirror takes jobs. That passes only if JOBS TAKEN is raised, and `requeue` returns them all.
-That alarm without a lost job fails too.
 """
 import collections
 import concurrent.futures
@@ -30,9 +27,8 @@ SEED = sys.argv[2] if len(sys.argv) > 2 else "1"
 ROUNDS = sys.argv[3] if len(sys.argv) > 3 else "8"
 ROUND_TRIP_S = 0.03
 BILLING_BYTES = 30_000_000  # less than the application writes in seven rounds, and over ten times what it keeps
-HELD, HOLD = ("JOBS", "PRINTS"), "FARSHORE_HOLD"
-PARKED_FLOOR, UNAUDITED = 2**50, 2  # as in queue_hold.c
-MIRRORED = {"shop": ("JOBS", "PRINTS", "KV_CARTS", "KV_FLAGS", "EVENTS", "CLICKS"), "billing": ("OBJ_REPORTS",)}
+COPIES = {"shop": ("JOBS_COPY", "PRINTS_COPY", "KV_CARTS_MIRROR", "KV_FLAGS_MIRROR", "EVENTS_MIRROR", "CLICKS_MIRROR"),
+          "billing": ("OBJ_REPORTS_MIRROR",)}
 
 
 class Site(Distant, manual_steps.Site):
@@ -63,45 +59,18 @@ class Site(Distant, manual_steps.Site):
 
 def install(site):
     two_regions.set_up(site.reader)
-    for account, streams in MIRRORED.items():
+    for account, streams in COPIES.items():
         names = site.api(account, "rg2", "STREAM.NAMES")["streams"]
-        check(f"the streams of {account} have mirrors", all(stream + "_MIRROR" in names for stream in streams), names)
-    retry("the observer's connection for the holds",
-          lambda: any("work queues" in row.get("name", "") for name in site.running for row in site.monitor(name, "connz")["connections"]))
+        check(f"the streams of {account} have mirrors or copies", set(streams) <= set(names), names)
     retry("a running observer", lambda: "observer: on" in site.reader.shell("farshore status").stdout)
 
 
-def jobs_in(observation):
-    """From "JOBS lost [3 4]"."""
-    return set(observation.partition("[")[2].rstrip("]").split())
+def check_copies(site):
+    def list_states():
+        rows = json.loads(site.reader.shell("farshore status --json | tail -n 1").stdout)["mirrors"]
+        return {row["state"] for row in rows if row["stream"].endswith("_COPY")}
 
-
-def alarmed_queues(site):
-    alarms = json.loads(site.reader.shell("farshore status --json | tail -n 1").stdout)["stream_alarms"]
-    return {alarm["stream"]: alarm["account"] for alarm in alarms if alarm["kind"] == "JOBS TAKEN"}
-
-
-def are_releases_audited(site):
-    floors = [site.api("shop", "rg1", f"CONSUMER.INFO.{queue}.{HOLD}")["ack_floor"]["stream_seq"] for queue in HELD]
-    return all(floor >= PARKED_FLOOR and not floor & UNAUDITED for floor in floors)
-
-
-def recover_jobs(site, without, installed):
-    """Does what the alarm asks for. The workers of such a queue have got its jobs in another order, so that is not compared."""
-    retry("the audit of the last releases", lambda: are_releases_audited(site))
-    losing = set()
-    for application, observations in installed.items():
-        queue = observations[-1].partition(" lost [")[0]
-        if queue not in HELD or not (lost := jobs_in(observations[-1])):
-            continue
-        losing.add(queue)
-        account = retry(f"JOBS TAKEN after {observations[-1]}", lambda name=queue: alarmed_queues(site).get(name), 60)
-        done = site.reader.shell(f"farshore requeue {account}/{queue} --yes")
-        returned = jobs_in(site.play("drain")[application][0])
-        check(f"`requeue` returns the {len(lost)} jobs that the mirror of {queue} took", lost <= returned, (lost - returned, done.stdout))
-        for twin in (without, installed):
-            twin[application] = [line for line in twin[application][:-1] if not line.startswith("took ")]
-    expect("no other queue has JOBS TAKEN", alarmed_queues(site).keys() <= losing)
+    retry("copies that are caught up", lambda: list_states() == {"CAUGHT UP"}, 30)
 
 
 def compare(without, installed):
@@ -120,7 +89,7 @@ def main():
         install(installed)
         with Site(nsc) as without, concurrent.futures.ThreadPoolExecutor() as threads:
             days = list(threads.map(Site.play_day, (without, installed)))
-        recover_jobs(installed, *days)
+        check_copies(installed)
         compare(*days)
         observer = installed.reader.machines["monitor"]
         for log in pathlib.Path(observer.root).glob("*.log"):

@@ -337,7 +337,7 @@ class NarrowSite(Distant, Testbed):
                 raise ApiError(f"the copies of {behind} are behind")
             return True
 
-        ends = self.read_origins("east", "last_seq")
+        ends = {name: end for name, end in self.read_origins("east", "last_seq").items() if name != QUEUE}  # the observer copies that
         retry(f"the copies {pattern.format('*')}", have_caught_up, seconds)
 
     def audit(self):

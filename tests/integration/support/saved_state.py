@@ -59,9 +59,15 @@ def take_inventory(site, servers):
                 for account in accounts or ():
                     for row in filter(is_plain, account.get("stream_detail") or ()):
                         stream = Stream(region, account["id"], row["name"])
-                        found.configs[stream] = row["config"]
+                        found.configs[stream] = with_copied_queue(row["config"])
                         found.consumers |= {(stream, one["name"]) for one in row.get("consumer_detail") or () if is_durable(one)}
     return found
+
+
+def with_copied_queue(config):
+    """The copy of a queue counts as its mirror."""
+    is_copy = (config.get("subjects") or [""])[0].startswith("_COPY.")
+    return {**config, "mirror": {"name": config["metadata"]["farshore.copy_of"]}} if is_copy else config
 
 
 def is_plain(row):

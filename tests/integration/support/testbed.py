@@ -478,6 +478,13 @@ class Testbed:
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, timeout=timeout, check=False,
                               stderr=subprocess.STDOUT if self.merges_output else subprocess.PIPE)
 
+    def set_up_queue_mirrors(self, *options):
+        """`setup` as without kept names, where a queue gets a mirror instead of a copy. Returns the finished process."""
+        with open(self.config, encoding="utf-8") as file:
+            settings = json.load(file)
+        config = write_private(self.config + ".mirrors", json.dumps({**settings, "failover": {"keep_names": False}}))
+        return self.farshore("setup", "--mirrors", "--yes", *options, config=config)
+
     def spawn(self, *words, env=None, config=None, log=None):
         """Starts farshore as a child. Its output is appended to the file `.log` of the result."""
         log = os.path.join(self.root, log or f"farshore-{len(self.children)}.log")

@@ -41,7 +41,7 @@ struct drop {
 /* What a STREAM.INFO shows. A limit of 0 is none. */
 struct drop_stream {
     bool accepts_writes; /* from clients */
-    bool is_tail_mirror, is_held, is_restored, is_interest;
+    bool is_tail_mirror, is_pages, is_held, is_restored, is_interest;
     uint64_t messages, bytes, first_seq, last_seq;
     uint64_t most_per_subject; /* an upper bound for the messages on one subject */
     uint64_t max_msgs, max_bytes, max_age_ns, max_per_subject, configured_first_seq;

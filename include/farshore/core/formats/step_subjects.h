@@ -71,8 +71,8 @@ struct subject_names {
     const char *stream, *expect, *consumer; /* as in struct plan_step */
     const char *account;                    /* its key */
     const char *origin, *interim, *tail;    /* the step's values of these names */
-    const char
-        *refused;      /* always NULL: a run can do without these, so no login is tested for them */
+    /* Always NULL: a run can do without these, so no login is tested for them. */
+    const char *refused, *copy;
     const char *trial; /* move_trial_name() of `stream` */
     const char
         *source; /* a stream that `stream` sources from, or its mirror; the step looks it up */

@@ -57,6 +57,7 @@ struct stream_config {
 
     /* What follows from the members above. */
     bool is_mirror, has_subjects, has_sources;
+    bool is_queue_copy;     /* it counts as a mirror without subjects; see queue_copy.h */
     bool is_queue;          /* work queue retention */
     bool removes_acked;     /* work queue or interest retention */
     bool replaces_messages; /* a new message may remove others: a limit per subject, or roll-ups */

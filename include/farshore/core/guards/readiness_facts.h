@@ -76,6 +76,7 @@ struct ready_stream {
     /* The operators' own thresholds, metadata io.nats.monitor.*; -1 not given. */
     int64_t lag_critical, seen_critical_ns, peer_expect;
     bool is_leader, has_config, has_bad_monitor, is_filtered; /* a mirror of only some subjects */
+    bool is_queue_copy;                                       /* see core/formats/queue_copy.h */
     bool is_unclustered;                                      /* its server is in no cluster */
     bool has_ephemerals; /* such as ordered consumers and KV watches */
     struct ready_planned planned;

@@ -19,6 +19,7 @@ struct mirror_spec {
     const char *cluster;         /* of the mirror; only used within one domain */
     uint64_t servers;            /* with JetStream, in the mirror's region */
     bool may_be_quiet;           /* the account has the import of core/formats/quiet_mirror.h */
+    bool is_queue_copy;          /* instead of a mirror; see core/formats/queue_copy.h */
 };
 
 /* Append the body of the mirror's STREAM.CREATE. Returns as edit_object(). */

@@ -35,6 +35,18 @@ struct surplus_view {
 bool view_surplus(const struct model *model, const struct stream_priority *archives, size_t *at,
                   struct surplus_view *out);
 
+/* The copy of a queue that exists, and was not recreated or rolled back (queue_copy.h). Texts are borrowed. */
+struct queue_copy_view {
+    const char *account, *copy, *region, *queue, *queue_region;
+    uint64_t digest; /* changes with the queue's jobs, and when the copy is created again */
+    bool is_stalled; /* nobody has copied the newest jobs */
+    int64_t
+        free_bytes; /* of its kind of storage, on the fullest server of its region; -1 if unknown */
+};
+
+/* Walk them: *at begins with 0; false at the end. */
+bool view_queue_copy(const struct model *model, size_t *at, struct queue_copy_view *out);
+
 /* A mirror with a lower limit than its origin in another region. Texts are borrowed. */
 struct lower_limit_view {
     const char *account, *stream, *origin;

@@ -6,6 +6,7 @@
  *        servers refuse that, it is created without them, and ADOPT adds them later.
  *        The snapshot is a tar archive, which keeps creation times. If a consumer is in memory, it
  *        has the format of 2.15 instead, because only that keeps such a consumer's position.
+ *        A queue with a copy gets its jobs in that format too, and is never created without them.
  * Facts: a server drops a restore after 5 s without a chunk, as when a run is killed or frozen, but
  *        the name stays taken. With one replica, no stream remains. With more, the other replicas
  *        elect a leader and copy the messages, without the consumers and without that server.
@@ -26,10 +27,12 @@
 #include "actions/steps/promotion/step_snapshot.h"
 #include "actions/streams/empty_snapshot.h"
 #include "actions/streams/stream_reader.h"
+#include "copied_jobs.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/js_errors.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/plan/preset.h"
 #include "farshore/core/util/edit.h"
@@ -44,7 +47,8 @@
 
 struct snapshot {
     struct strbuf bytes;
-    bool is_archive; /* it has the format of 2.15 */
+    bool is_archive;                /* it has the format of 2.15 */
+    const struct copied_jobs *jobs; /* NULL unless the stream is restored from a queue's copy */
 };
 
 /* ---- the snapshot ---- */
@@ -65,7 +69,8 @@ static bool is_saved_later(const struct step_ctx *ctx)
 
 bool step_restores_presets(const struct step_ctx *ctx)
 {
-    return step_has_planned(ctx, PLAN_PRESETS) && !is_saved_later(ctx);
+    return step_has_planned(ctx, COPY_RESTORES) ||
+           (step_has_planned(ctx, PLAN_PRESETS) && !is_saved_later(ctx));
 }
 
 uint64_t adopt_count_presets(const struct step_ctx *ctx)
@@ -180,7 +185,10 @@ static enum fs_status add_preset(struct step_ctx *ctx, struct json_span row,
     /* The interim stream's consumer of that name may be a reader, so it is ignored until ADOPT. */
     enum fs_status status = adopt_find_floor(&adoption, true);
     struct snapshot_position position = {.floor = adoption.floor};
-    if (status == ST_OK) {
+    if (status == ST_OK && snapshot->jobs != NULL) {
+        copied_jobs_find_given_up(snapshot->jobs, row, &position);
+        status = position.given_up.has_failed ? err_no_memory(err) : ST_OK;
+    } else if (status == ST_OK) {
         status = read_given_up(&adoption, &position);
     }
     if (status == ST_OK) {
@@ -251,17 +259,15 @@ static enum fs_status send_snapshot(struct step_ctx *ctx, const char *subject,
                                     struct err *err)
 {
     char created[TIME_BYTES];
-    TEXT_BUF(snapshot);
-    strbuf_put_bytes(&snapshot, consumers->bytes.text, consumers->bytes.length);
-    if (consumers->is_archive) {
-        empty_archive_finish(&snapshot);
-    } else {
-        empty_snapshot_finish(&snapshot, ctx->step->stream,
+    TEXT_BUF(tar);
+    if (!consumers->is_archive) {
+        strbuf_put_bytes(&tar, consumers->bytes.text, consumers->bytes.length);
+        empty_snapshot_finish(&tar, ctx->step->stream,
                               has_followers(ctx) ? query_created(ctx, created) : NULL);
     }
-    TRY(strbuf_check(&snapshot, err));
-    return empty_snapshot_send(ctx->api, &ctx->right, ctx->step->region, subject, &snapshot, reply,
-                               err);
+    TRY(strbuf_check(&tar, err));
+    return empty_snapshot_send(ctx->api, &ctx->right, ctx->step->region, subject,
+                               consumers->is_archive ? &consumers->bytes : &tar, reply, err);
 }
 
 /* ---- the restore ---- */
@@ -292,6 +298,9 @@ bool step_is_left_by_restore(struct step_ctx *ctx, const struct stream_info *inf
     API_REPLY(reply);
     if (!stream_config_mirrors(&info->config, ctx->step->expect)) {
         return false;
+    }
+    if (json_member(info->config.metadata, COPY_RESTORING_KEY).length > 0) {
+        return true;
     }
     if (!has_lost_replica(info)) {
         return is_unstarted(ctx, info);
@@ -371,15 +380,67 @@ static enum fs_status restore(struct step_ctx *ctx, const struct snapshot *snaps
     return ST_OK;
 }
 
+static void snapshot_end(struct snapshot *snapshot)
+{
+    strbuf_destroy(&snapshot->bytes);
+}
+
+static enum fs_status put_queue(struct step_ctx *ctx, struct snapshot *snapshot, struct err *err)
+{
+    char last[NUMBER_TEXT_BYTES];
+    AUTO(copied_jobs_end) struct copied_jobs jobs = {0};
+    step_show_status(ctx, "reading the jobs of %.200s", ctx->step->stream);
+    TRY(copied_jobs_read(ctx, &jobs, err));
+    empty_archive_begin(&snapshot->bytes, jobs.first_seq, jobs.next_seq, adopt_count_presets(ctx));
+    enum fs_status status = ST_OK;
+    snapshot->jobs = &jobs;
+    for (struct json_list rows = json_list(step_planned(ctx, PLAN_PRESETS), "");
+         status == ST_OK && json_list_object(&rows);) {
+        status = add_preset(ctx, rows.item, snapshot, err);
+    }
+    snapshot->jobs = NULL;
+    TRY(status);
+    TRY(copied_jobs_put(&jobs, &snapshot->bytes, err));
+    empty_archive_finish(&snapshot->bytes);
+    number_print_u64(last, jobs.last_seq);
+    return step_keep(ctx, COPIED_JOBS_LAST, last, err);
+}
+
+/* The stream is marked until its restore has ended, so a later run knows whether it has all jobs. */
+static enum fs_status restore_queue(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
+{
+    AUTO(snapshot_end) struct snapshot snapshot = {.is_archive = true};
+    strbuf_init(&snapshot.bytes, alloc_heap());
+    const char *config = ctx->body;
+    TEXT_BUF(marked);
+    TRY(edit_with_note(config, strlen(config), NULL, COPY_RESTORING_KEY, "true", &marked, err));
+    TRY(put_queue(ctx, &snapshot, err));
+    ctx->body = marked.text;
+    enum fs_status status = restore(ctx, &snapshot, reply, err);
+    ctx->body = config;
+    if (status == ST_END && reply->outcome != OUTCOME_REFUSED) {
+        return err_set(err, ST_TIMEOUT, "the servers did not restore the jobs of %.255s",
+                       ctx->step->stream);
+    }
+    if (status != ST_OK || reply->outcome != OUTCOME_OK) {
+        return status == ST_END ? ST_OK : status;
+    }
+    return step_change(ctx, JS_SUBJECT(JS_STREAM_UPDATE, ctx->step->stream), config, reply, err);
+}
+
 enum fs_status step_send_with_presets(struct step_ctx *ctx, struct api_reply *reply,
                                       struct err *err)
 {
+    if (step_has_planned(ctx, COPY_RESTORES)) {
+        return restore_queue(ctx, reply, err);
+    }
     const char *presets = plan_step_value(ctx->step, PLAN_PRESETS);
     struct snapshot snapshot = {.is_archive = needs_archive(ctx) && !has_followers(ctx)};
     enum fs_status status = presets != NULL ? ST_OK : ST_END;
     strbuf_init(&snapshot.bytes, alloc_heap());
     if (snapshot.is_archive) {
-        empty_archive_begin(&snapshot.bytes, stream_config_of(step_body(ctx)).mirror.opt_start_seq,
+        empty_archive_begin(&snapshot.bytes, 0,
+                            stream_config_of(step_body(ctx)).mirror.opt_start_seq,
                             adopt_count_presets(ctx));
     }
     for (struct json_list rows = json_list(json_span_text(presets), "");
@@ -391,6 +452,9 @@ enum fs_status step_send_with_presets(struct step_ctx *ctx, struct api_reply *re
     }
     if (status == ST_OK && snapshot.bytes.length == 0) {
         status = ST_END;
+    }
+    if (status == ST_OK && snapshot.is_archive) {
+        empty_archive_finish(&snapshot.bytes);
     }
     if (status == ST_OK) {
         status = restore(ctx, &snapshot, reply, err);

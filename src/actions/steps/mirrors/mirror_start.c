@@ -28,6 +28,7 @@ bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum 
     if (takes_window != NULL) {
         *takes_window = queue_takes_window(&info.config) && !step_is_across_domains(ctx) &&
                         !stream_config_of_text(ctx->step->body).removes_acked &&
+                        !stream_config_of_text(ctx->step->body).is_queue_copy &&
                         !rehearsal_is_stream(ctx->step->stream);
     }
     *start = state->first_seq > 1 ? MIRROR_STARTS_SINGLE : MIRROR_STARTS_WHOLE;

@@ -148,7 +148,7 @@ enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply,
     struct json_span config = json_span_text(ctx->body);
     const char *region = ctx->step->region;
     TEXT_BUF(unchanged);
-    if (queue_has_window(config)) {
+    if (queue_has_window(config) || stream_config_of(config).is_queue_copy) {
         TRY(queue_consumers_prepare(ctx->api, &ctx->right, region, config, &unchanged, err));
     }
     TRY(send_create(ctx, reply, err));

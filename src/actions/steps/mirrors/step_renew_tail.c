@@ -14,6 +14,7 @@
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/health/view_coverage.h"
@@ -173,7 +174,8 @@ static enum fs_status execute_delete_mirror(struct step_ctx *ctx, struct api_rep
                                             struct err *err)
 {
     enum fs_status status = delete_old(ctx, reply, err);
-    bool is_sent = status == ST_OK && reply->outcome != OUTCOME_REFUSED;
+    bool is_sent =
+        status == ST_OK && reply->outcome != OUTCOME_REFUSED && !step_has_planned(ctx, COPY_OF_KEY);
     /* A replica of a moving work queue or interest stream that has only the mirror's consumer drops
      * messages, so the move waits for that consumer to expire. If the run dies here, the next one
      * finds the mirror gone, and its move waits instead (step_relocate.c). */

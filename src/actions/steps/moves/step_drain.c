@@ -540,6 +540,9 @@ static enum step_check evaluate_after_fence(struct step_ctx *ctx, struct held *o
     drain->mirror_first = drain->mirror_first == 0 ? copied->first_seq : drain->mirror_first;
     if (!is_whole(ctx, origin, mirror, &err)) {
         describe_lag(ctx, held, copied, &err);
+        if (mirror->info.config.is_queue_copy) {
+            unfed_copy_attend(ctx, &drain->unfed, step->stream, &mirror->info, NS_PER_S);
+        }
         return STEP_CHECK_NO;
     }
     if (!is_unchanged(ctx, origin, asked_ns)) {

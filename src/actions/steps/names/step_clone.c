@@ -14,8 +14,10 @@
  */
 #include <inttypes.h>
 
+#include "actions/steps/consumers/copied_jobs.h"
 #include "actions/steps/consumers/step_adopt.h"
 #include "actions/steps/limits/step_resize.h"
+#include "actions/steps/mirrors/unfed_copy.h"
 #include "actions/streams/bucket.h"
 #include "actions/streams/stream_reader.h"
 #include "farshore/actions/mirror_direct.h"
@@ -28,6 +30,7 @@
 #include "farshore/core/formats/bucket_watch.h"
 #include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move_copy.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/reduced_mirror.h"
 #include "farshore/core/formats/rehearsal.h"
@@ -47,6 +50,8 @@
 #define INTERIM_START "interim_first_seq" /* a journaled value */
 #define REPLICAS_BEHIND "the mirror's replicas have not caught up yet"
 
+constexpr int64_t UNFED_NS = 5 * NS_PER_S; /* for an observer to find a new copy of a queue */
+
 struct step_clone {
     int64_t begun_ns, reported_ns; /* first check and last progress report; 0 before the first */
     uint64_t goal;                 /* the origin's last sequence at the previous check */
@@ -64,6 +69,7 @@ struct step_clone {
     bool is_created;       /* by this process, and so not by a failed restore */
     bool has_waited;       /* for its link to the origin */
     bool is_unconnected;   /* that wait timed out */
+    struct unfed_copy unfed;
 };
 
 static struct step_clone *state_of(const struct step_ctx *ctx)
@@ -130,6 +136,10 @@ static enum fs_status put_body(const struct step_ctx *ctx, struct strbuf *out, s
     const char *start = step_value_of(ctx, step->expect, INTERIM_START);
     tail_record_note_start(&record, json_u64(json_span_text(start), ""),
                            state_of(ctx)->origin_holes);
+    /* The pages may have jobs after their copy's last sequence, which a reconcile must not add again. */
+    uint64_t restored =
+        json_u64(json_span_text(step_value_of(ctx, step->expect, COPIED_JOBS_LAST)), "");
+    record.after_seq = restored > record.after_seq ? restored : record.after_seq;
     if (reconciled != NULL) {
         record.is_reconciled = record.is_imported = true;
         record.imported_seq = json_u64(json_span_text(reconciled), "");
@@ -155,6 +165,9 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
 {
     TEXT_BUF(body);
     const struct stream_config planned = stream_config_of_text(ctx->step->body);
+    if (planned.is_queue_copy) {
+        return put_body(ctx, out, err);
+    }
     const char *mirror =
         JSON_BODY(JSON_TEXT("name", ctx->step->expect),
                   JSON_IF(planned.mirror.is_quiet,
@@ -299,6 +312,16 @@ static enum step_check check_catch_up(struct step_ctx *ctx, const struct stream_
     start = origin.first_seq > start ? origin.first_seq : start;
     if (clone->last_seq + 1 < start && clock_mono_ns() - state_of(ctx)->begun_ns < SKIP_NS) {
         return STEP_CHECK_NO;
+    }
+    if (info->config.is_queue_copy && clone->last_seq < goal) {
+        step_note(ctx, "%.200s is copied up to job %" PRIu64 " of %" PRIu64, ctx->step->expect,
+                  clone->last_seq, goal);
+        unfed_copy_attend(ctx, &state_of(ctx)->unfed, ctx->step->expect, info, UNFED_NS);
+        return STEP_CHECK_NO;
+    }
+    if (info->config.is_queue_copy) {
+        return step_report(ctx, STEP_CHECK_YES, "the copy has the jobs of %.255s",
+                           ctx->step->expect);
     }
     TRY_CHECK(step_has_copied(ctx, ctx->step->expect, clone->last_seq, goal));
     return compare(ctx, &info->config, &origin, clone);
@@ -592,7 +615,8 @@ static bool starts_single(struct step_ctx *ctx, enum mirror_start start, uint64_
     bool serves = json_is_true(step_planned(ctx, PLAN_SERVES), "");
     bool has_reason =
         start != MIRROR_STARTS_WHOLE || (skips_or_restores && !fails_alone(ctx)) || serves;
-    return has_reason && !step_has_planned(ctx, PLAN_STARTS_WHOLE) && planned_replicas(ctx) > 1;
+    return has_reason && !stream_config_of_text(ctx->step->body).is_queue_copy &&
+           !step_has_planned(ctx, PLAN_STARTS_WHOLE) && planned_replicas(ctx) > 1;
 }
 
 /* Read where the clone starts, and size it. is_single: it should begin with one replica. */
@@ -692,7 +716,7 @@ static bool has_stalled(struct step_ctx *ctx, const struct stream_info *info)
 /* True if the stream that has the clone's name can never become the complete copy. */
 static bool needs_restart(struct step_ctx *ctx, const struct stream_info *info)
 {
-    if (!step_has_planned(ctx, PLAN_CATCH_UP)) {
+    if (!step_has_planned(ctx, PLAN_CATCH_UP) || info->config.is_queue_copy) {
         return false;
     }
     if (info->config.is_half_restored || step_is_left_by_restore(ctx, info)) {

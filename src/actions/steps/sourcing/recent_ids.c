@@ -16,12 +16,16 @@
 #include "actions/client/bulk.h"
 #include "actions/reconcile/copy_message.h"
 #include "actions/steps/names/step_unreserve.h"
+#include "actions/streams/job_pages.h"
 #include "actions/streams/stored_message.h"
 #include "farshore/actions/run.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/thread.h"
 #include "farshore/core/formats/closed_mirror.h"
 #include "farshore/core/formats/js_errors.h"
+#include "farshore/core/formats/queue_copy.h"
+#include "farshore/core/util/json_lines.h"
+#include "farshore/core/util/small_json.h"
 
 #define FEW_MESSAGES 64
 #define FETCHES_MOST 3 /* round trips; each passes one gap */
@@ -107,6 +111,23 @@ static enum fs_status read_rest(struct id_scan *scan)
     return status == ST_END ? ST_OK : status;
 }
 
+/* The part of a large job does not decode, so that job's id is left out. */
+static enum fs_status take_page(void *context, struct page_id, struct json_span text, struct err *)
+{
+    TEXT_BUF(reply);
+    TEXT_BUF(storage);
+    for (struct json_lines lines = json_lines(text); json_lines_next(&lines);) {
+        struct stream_message job;
+        strbuf_reset(&reply);
+        JSON_PUT(&reply, JSON_SPAN("message", lines.item));
+        if (json_has(lines.item, "hdrs") &&
+            stored_message_decode(json_span_buf(&reply), &storage, &job)) {
+            TRY(add(context, &job));
+        }
+    }
+    return ST_OK;
+}
+
 static uint64_t count_back(uint64_t seq)
 {
     return seq > CARRY_IDS_MOST ? seq - CARRY_IDS_MOST + 1 : 1;
@@ -121,11 +142,13 @@ static int64_t window_start_ns(const struct step_ctx *ctx)
 struct id_source {
     struct stream_state state;
     bool is_closed;
+    bool has_pages; /* it is or was a queue's copy, so its older messages are there */
 };
 
 static struct id_source source_of(const struct stream_info *info)
 {
-    return (struct id_source){info->state, mirror_is_closed(info->config.raw)};
+    return (struct id_source){info->state, mirror_is_closed(info->config.raw),
+                              queue_copy_is_or_was(info->config.raw)};
 }
 
 static enum fs_status read_ids(struct step_ctx *ctx, const char *stream, struct id_source source,
@@ -147,6 +170,10 @@ static enum fs_status read_ids(struct step_ctx *ctx, const char *stream, struct 
                            .since_ns = window_start_ns(ctx),
                            .ids = out,
                            .err = err};
+    if (source.has_pages) {
+        struct job_pages pages = {.api = ctx->api, .region = ctx->step->region, .copy = stream};
+        TRY(job_pages_read_newest(&pages, (struct page_visitor){take_page, &scan}, err));
+    }
     bool has_few = state->messages > 0 && state->messages <= FEW_MESSAGES &&
                    state->bytes <= STREAM_SMALL_BYTES;
     if (has_few) {
@@ -170,8 +197,8 @@ static bool ends_with_gap(struct step_ctx *ctx, uint64_t last_seq)
 static enum fs_status read_interim(struct step_ctx *ctx, struct id_source source,
                                    struct recent_ids *out, struct err *err)
 {
-    return source.state.last_seq < source.state.first_seq ||
-                   ends_with_gap(ctx, source.state.last_seq)
+    return !source.has_pages && (source.state.last_seq < source.state.first_seq ||
+                                 ends_with_gap(ctx, source.state.last_seq))
                ? ST_OK
                : read_ids(ctx, ctx->step->expect, source, out, err);
 }
@@ -200,7 +227,8 @@ enum fs_status recent_ids_read(struct step_ctx *ctx, const struct stream_info *o
         if (status == ST_OK) {
             status = read_interim(ctx, mirrored_part(&interim, own), out, err);
         }
-    } else if (own->last_ns <= 0 || own->last_ns > window_start_ns(ctx)) {
+    } else if (source_of(own).has_pages || own->last_ns <= 0 ||
+               own->last_ns > window_start_ns(ctx)) {
         status = read_ids(ctx, ctx->step->stream, source_of(own), out, err);
     }
     out->is_unread = status != ST_OK;

@@ -119,9 +119,10 @@ void ready_explain_fate(struct ready_ctx *ctx, const struct stream_fate *fate,
     bool is_unmirrored = reason == FATE_NO_MIRROR && fate->other_region == NULL;
     /* A JetStream domain of its own has its own MQTT streams. */
     bool shares_names = strategy_shares_names(ctx->strategy, ctx->primary, ctx->standby);
+    bool copies_queues = strategy_erases_origins(ctx->strategy) && !ready_is_before(ctx, 2, 15);
     if (is_unmirrored && shares_names && mqtt_is_stream(fate->stream)) {
         explain_mqtt(ctx, fate);
-    } else if (is_unmirrored && origin != NULL && origin->hazard.why != NULL) {
+    } else if (is_unmirrored && origin != NULL && origin->hazard.why != NULL && !copies_queues) {
         explain_queue(ctx, fate, origin);
     } else if (reason == FATE_ORIGIN_DELETED) {
         ctx->cause = ready_cause_of_orphan(ctx);

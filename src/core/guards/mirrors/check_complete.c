@@ -98,7 +98,7 @@ static enum ready_result explain_finished(struct ready_ctx *ctx, const struct re
         origin != NULL && origin->has_config && !text_equal(origin->retention, "limits");
     int64_t removed = is_queue ? count_gaps(origin) : 0;
     struct ready_number count;
-    if (removed == 0 || are_holes_erased(ctx, mirror)) {
+    if (removed == 0 || mirror->is_queue_copy || are_holes_erased(ctx, mirror)) {
         return READY_GO;
     }
     bool is_alone = text->length == 0;
@@ -121,6 +121,9 @@ static enum ready_result explain_finished(struct ready_ctx *ctx, const struct re
 static const char *guess_cause(const struct ready_stream *mirror)
 {
     const struct ready_limits *limits = &mirror->limits;
+    if (mirror->is_queue_copy) {
+        return "no observer copies the jobs; if one runs, its log says why";
+    }
     int64_t next_bytes = mirror->msgs > 0 ? 2 * (mirror->bytes / mirror->msgs) : 0;
     bool is_full = (limits->msgs > 0 && mirror->msgs >= limits->msgs) ||
                    (limits->bytes > 0 && wide_add(mirror->bytes, next_bytes) > limits->bytes);

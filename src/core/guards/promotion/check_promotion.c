@@ -299,7 +299,7 @@ static void judge_hazard(struct ready_ctx *ctx, const struct ready_stream *mirro
 {
     char name[READY_NAME_BYTES];
     const struct ready_stream *origin = ready_origin_of(ctx, mirror);
-    if (origin == NULL || origin->hazard.why == NULL) {
+    if (origin == NULL || origin->hazard.why == NULL || mirror->is_queue_copy) {
         return;
     }
     if (notes->hazards++ == 0 || origin->hazard.loses_messages) {

@@ -11,16 +11,16 @@
 #include "farshore/core/util/wide.h"
 
 enum queue_fault {
-    LACKS_CONSUMERS,
+    NEEDS_SETUP,
     IS_TOO_SMALL,
     HAS_LEFTOVER,
     QUEUE_FAULTS,
 };
 
 static const struct ready_cause causes[QUEUE_FAULTS] = {
-    [LACKS_CONSUMERS] =
-        {.consequence = "Even without a failover, {mirrors} can make a queue lose or repeat jobs.",
-         .fix = "run `farshore setup --mirrors`"},
+    [NEEDS_SETUP] = {.consequence =
+                         "Even without a failover, {mirrors} can make a queue lose or repeat jobs.",
+                     .fix = "run `farshore setup --mirrors`"},
     [IS_TOO_SMALL] = {.consequence =
                           "While {standby} is down, {mirrors} can make a queue lose waiting jobs.",
                       .fix = "delete the mirror and its consumers, or " QUEUE_TOO_SMALL_FIX},
@@ -68,16 +68,19 @@ static void judge_mirror(struct queue_ctx *ctx, const struct ready_stream *mirro
     const struct queue_feed *window = take_window(ctx, mirror);
     const struct queue_flow flow = queue_flow_of_mirror(mirror->first_seq, mirror->last_seq,
                                                         mirror->first_ns, mirror->last_ns);
-    if (!ready_is_mirror(ctx->ready, mirror) || mirror->is_filtered) {
+    if (!ready_is_mirror(ctx->ready, mirror) || mirror->is_filtered || mirror->is_queue_copy) {
         return;
     }
     if (window == NULL) {
-        report(ctx, LACKS_CONSUMERS, mirror, "it lacks its window on ", ctx->origin->name);
+        report(ctx, NEEDS_SETUP, mirror, "it lacks its window on ", ctx->origin->name);
     } else if (ctx->config.is_queue && !ctx->feeds.has_hold) {
-        report(ctx, LACKS_CONSUMERS, mirror, "it lacks the consumer " QUEUE_HOLD " on ",
+        report(ctx, NEEDS_SETUP, mirror, "it lacks the consumer " QUEUE_HOLD " on ",
+               ctx->origin->name);
+    } else if (ctx->ready->facts->keeps_names) {
+        report(ctx, NEEDS_SETUP, mirror, "unlike a copy, it can take or hold back the jobs of ",
                ctx->origin->name);
     } else if (queue_window_is_outgrown(&ctx->config, window->jobs, flow)) {
-        report(ctx, LACKS_CONSUMERS, mirror, "its window is too small for the rate of ",
+        report(ctx, NEEDS_SETUP, mirror, "its window is too small for the rate of ",
                ctx->origin->name);
     }
     if (ctx->ready->facts->keeps_names &&
@@ -98,7 +101,7 @@ static void judge_queue(struct queue_ctx *ctx)
                                           ? ready_find_stream(facts, ctx->origin->account, name)
                                           : NULL;
     if (tail != NULL && take_window(ctx, tail) == NULL && !tail->tail.is_held) {
-        report(ctx, LACKS_CONSUMERS, tail, "it lacks its window on ", ctx->origin->name);
+        report(ctx, NEEDS_SETUP, tail, "it lacks its window on ", ctx->origin->name);
     }
     for (size_t i = 0; i < ctx->feeds.count; i++) {
         if (!ctx->is_used[i]) {

@@ -24,7 +24,7 @@
 
 struct tail_counts {
     uint32_t abandoned; /* held ones whose streams were deleted */
-    uint32_t origins, missing, broken, impossible, held, gated, cleared, unwatched, small;
+    uint32_t origins, missing, broken, impossible, held, gated, cleared, unwatched, small, copied;
     int64_t least_cover_ns; /* -1: no origin is written to */
 };
 
@@ -295,6 +295,15 @@ static bool judge_existing(struct ready_ctx *ctx, const char *name,
     return false;
 }
 
+static bool has_queue_copy(const struct ready_ctx *ctx, const struct ready_stream *origin)
+{
+    uint32_t row = origin->first_copy;
+    while (row != 0 && !ctx->facts->streams[row - 1].is_queue_copy) {
+        row = ctx->facts->streams[row - 1].next_copy;
+    }
+    return row != 0;
+}
+
 static void judge_origin(struct ready_ctx *ctx, const struct ready_stream *origin,
                          struct tail_counts *counts)
 {
@@ -329,6 +338,9 @@ static void judge_origin(struct ready_ctx *ctx, const struct ready_stream *origi
     } else if (ready_is_cleared(ctx, origin, "G33", "no-tail")) {
         counts->cleared++;
         ITEM(ctx, READY_GO, name, "has no tail mirror, and a failover needs no waiver for that");
+    } else if (has_queue_copy(ctx, origin)) {
+        counts->copied++;
+        ITEM(ctx, READY_WARN, name, "a failover would delete the jobs that its copy lacks");
     } else if (obstacle != NULL) {
         counts->impossible++;
         ITEM(ctx, READY_WARN, name, "cannot have a tail mirror: ", obstacle);
@@ -431,6 +443,10 @@ static void report(struct ready_ctx *ctx, const struct tail_counts *counts)
     if (counts->missing > 0) {
         ADD_REMEDY(ctx, "create the missing ones: `farshore setup --tail-mirrors`; or, for streams "
                         "on disk, install gates: `farshore setup gate`");
+    }
+    if (counts->copied > 0) {
+        ADD_REMEDY(ctx, "for queues on disk, install gates: `farshore setup gate`; list those in "
+                        "memory in failover.accept, with the risk `unrecoverable`");
     }
     if (counts->broken > 0) {
         ADD_REMEDY(ctx, "if one is still not replicating after a minute, replace it: `nats stream "

@@ -15,6 +15,7 @@
 #include "farshore/core/formats/move.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/formats/pair_notes.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/views/view_account.h"
@@ -37,7 +38,8 @@ bool coverage_is_own(const char *stream)
     return own_is_lock(stream) || own_is_copy(stream) || strcmp(stream, "KV_FARSHORE_STATE") == 0 ||
            strcmp(stream, "FARSHORE_JOURNAL") == 0 || tail_mirror_origin(stream) != NULL ||
            home_marker_origin(stream) != NULL || move_is_trial(stream) ||
-           strcmp(stream, PAIR_NOTES) == 0 || tail_is_refused_name(stream);
+           strcmp(stream, PAIR_NOTES) == 0 || tail_is_refused_name(stream) ||
+           queue_copy_is_pages(stream);
 }
 
 bool judge_has_reported(const struct model *model, uint32_t region)

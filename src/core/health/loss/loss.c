@@ -354,8 +354,8 @@ static void narrow_by_crash(const struct model *model, const struct mirror_row *
         origin->region != ROW_NONE ? death_by_reset(model, &model->regions[origin->region]) : NEVER;
     int64_t slack_ns = delay_of(model, origin) + CRASH_NS;
     int64_t burst_ns = burst_of(row);
-    if (died_ns == NEVER || origin->traits.is_sealed || !origin->is_from_leader ||
-        row->contact_mono_ns < died_ns - burst_ns - slack_ns ||
+    if (died_ns == NEVER || mirror->traits.is_queue_copy || origin->traits.is_sealed ||
+        !origin->is_from_leader || row->contact_mono_ns < died_ns - burst_ns - slack_ns ||
         mirror->sample_mono_ns < died_ns + CRASH_NS ||
         wide_later(taken_ns, origin->sample_mono_ns) > died_ns + CRASH_NS) {
         return;

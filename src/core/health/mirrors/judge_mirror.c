@@ -79,6 +79,11 @@ int64_t judge_lag(const struct model *model, const struct mirror_row *row, int64
         int64_t apart_ns = wide_add(origin->last_ts_ns, -mirror->last_ts_ns);
         *lag_ns = apart_ns > *lag_ns ? apart_ns : *lag_ns;
     }
+    if (*is_at_least && mirror->traits.is_queue_copy && origin->last_ts_ns > 0) {
+        /* It has no timestamps, but it lacks the origin's last job. */
+        *lag_ns = wide_later(*lag_ns,
+                             wide_minus(model->at_ns - model_age(model, then), origin->last_ts_ns));
+    }
     /* It has caught up since. A jump over a gap of sequences would otherwise look like a long lag. */
     if (mirror->last_seq >= target && *lag_ns > mirror->sample_mono_ns - then) {
         *lag_ns = mirror->sample_mono_ns - then;
@@ -211,14 +216,16 @@ static enum mirror_state state_of_mirror(const struct model *model, const struct
     /* If the leader stops reporting while replicas continue, assume that it has no contact. */
     bool is_unreported = model_age(model, row->report_mono_ns) > MISSES * interval;
     if (silence_of(row) > CONTACT_STALLED_NS || is_unreported) {
-        return is_just_back(model, row) || is_interrupted(model, row) ? MIRROR_ASLEEP
-                                                                      : MIRROR_STALLED;
+        bool backs_off = !mirror->traits.is_queue_copy && is_just_back(model, row);
+        return backs_off || is_interrupted(model, row) ? MIRROR_ASLEEP : MIRROR_STALLED;
     }
     int64_t lag = judge_lag(model, row, &lag_ns, &is_at_least);
-    if (lag > 0 && is_at_least && lag_ns <= LAG_BEHIND_NS) {
+    /* The observer learns of an idle queue's new job only from a poll. */
+    int64_t usual_ns = LAG_BEHIND_NS + (mirror->traits.is_queue_copy ? 2 * interval : 0);
+    if (lag > 0 && is_at_least && lag_ns <= usual_ns) {
         return MIRROR_UNKNOWN; /* behind since before we started; the time lag is not known yet */
     }
-    return lag_ns > LAG_BEHIND_NS ? MIRROR_BEHIND : MIRROR_CAUGHT_UP;
+    return lag_ns > usual_ns ? MIRROR_BEHIND : MIRROR_CAUGHT_UP;
 }
 
 /*

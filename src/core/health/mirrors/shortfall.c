@@ -106,6 +106,9 @@ struct shortfall shortfall_of(const struct model *model, const struct mirror_row
     const struct stream_row *origin = &model->streams[row->origin];
     const struct holes_side side = side_of(origin), copy = side_of(mirror);
     struct holes holes;
+    if (mirror->traits.is_queue_copy) { /* it advances only past the jobs that its pages have */
+        return (struct shortfall){0};
+    }
     holes_between(&side, &copy, &holes);
     struct shortfall out = {.limit = stream_traits_smaller(&mirror->traits, &origin->traits)};
     bool has_cause = out.limit != NULL || row->is_partial;
@@ -154,8 +157,9 @@ uint64_t shortfall_reached_seq(const struct model *model, const struct mirror_ro
     const struct stream_row *origin = &model->streams[row->origin];
     const struct holes_side side = side_of(origin);
     int64_t apart = above(origin->last_seq, mirror->last_seq);
-    if (apart == 0 || (apart <= UNCOUNTED_MOST && !has_same_messages(origin, mirror)) ||
-        row->lag > 0 || row->contact_mono_ns == NEVER || origin->msgs > mirror->msgs ||
+    if (apart == 0 || mirror->traits.is_queue_copy ||
+        (apart <= UNCOUNTED_MOST && !has_same_messages(origin, mirror)) || row->lag > 0 ||
+        row->contact_mono_ns == NEVER || origin->msgs > mirror->msgs ||
         (origin->msgs > 0 &&
          (origin->first_seq > mirror->last_seq || holes_inner(&side) < apart))) {
         return mirror->last_seq;

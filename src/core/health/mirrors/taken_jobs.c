@@ -37,7 +37,8 @@ static const struct stream_row *find_mirror(const struct model *model,
 {
     for (uint32_t m = queue->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
         const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
-        if (mirror->gone_mono_ns == NEVER && !model->mirrors[m].is_hidden) {
+        if (mirror->gone_mono_ns == NEVER && !model->mirrors[m].is_hidden &&
+            !mirror->traits.is_queue_copy) {
             return mirror;
         }
     }

@@ -14,6 +14,7 @@
 #include "core/model/wiring.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/mirror_name.h"
+#include "farshore/core/formats/stream_info.h"
 #include "farshore/core/health/view_coverage.h"
 #include "farshore/core/health/view_moved.h"
 #include "farshore/core/util/json_decode.h"
@@ -37,7 +38,7 @@ bool service_is_out(const struct model *model, uint32_t region)
 /* A mirror that has mirrors of its own is handed over like an origin, so only its config shows that. */
 static bool is_left_in(const struct stream_row *row, uint32_t region)
 {
-    return service_depends_on(row, region) && !json_has(json_span_text(row->raw_config), "mirror");
+    return service_depends_on(row, region) && !stream_config_of_text(row->raw_config).is_mirror;
 }
 
 /* Would its leader have reported by now? A stream that no server lists may have been deleted. */

@@ -163,7 +163,8 @@ static bool are_mirrors_asleep(const struct model *model, uint32_t region, uint3
     bool is_any_asleep = false;
     for (uint32_t i = 0; i < model->mirror_count; i++) {
         const struct mirror_row *row = &model->mirrors[i];
-        if (row->is_gone || model->streams[row->stream].region != other ||
+        if (row->is_gone || model->streams[row->stream].traits.is_queue_copy ||
+            model->streams[row->stream].region != other ||
             model->streams[row->origin].region != region) {
             continue;
         }

@@ -61,7 +61,7 @@ static void apply_plan_config(const struct plan_ctx *ctx, const struct plan_stre
         fate->loss = stream->loss;
     }
     const char *config = plan_raws_of(ctx, stream).now;
-    struct json_span source = json_get(json_span_text(config), "mirror.name");
+    struct json_span source = stream_config_of_text(config).mirror.name;
     bool is_recreated =
         strategy_erases_origins(ctx->plan->strategy) && stream->naming.obstacle == NULL;
     stream_traits_read(config, &traits);

@@ -19,6 +19,7 @@
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/overrides.h"
 #include "farshore/core/formats/promoted.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
@@ -95,12 +96,30 @@ static enum fs_status place(const struct mirror_spec *spec, const struct strbuf 
                              err);
 }
 
+/* The copy stays empty, so it reserves no space. */
+static enum fs_status place_copy(const struct mirror_spec *spec, const struct strbuf *mirror,
+                                 struct strbuf *out, struct err *err)
+{
+    TEXT_BUF_IN(placed, out->alloc);
+    TEXT_BUF_IN(unlimited, out->alloc);
+    TEXT_BUF_IN(name, out->alloc);
+    STRBUF_PUT(&name, spec->origin, COPY_SUFFIX);
+    TRY(strbuf_check(&name, err));
+    TRY(place(spec, mirror, &placed, err));
+    TRY(edit_object(placed.text, placed.length, &(struct edit){"max_bytes", "-1"}, 1, &unlimited,
+                    err));
+    return queue_copy_put(json_span_buf(&unlimited), spec->origin, name.text, out, err);
+}
+
 enum fs_status mirror_put_config(const struct mirror_spec *spec, struct strbuf *out,
                                  struct err *err)
 {
     const struct stream_config origin = stream_config_of_text(spec->config);
     TEXT_BUF_IN(mirror, out->alloc);
     TRY((origin.removes_acked ? as_queue_mirror : as_mirror)(spec, &mirror, err));
+    if (spec->is_queue_copy) {
+        return place_copy(spec, &mirror, out, err);
+    }
     if (spec->may_be_quiet && spec->api == NULL && quiet_mirror_suits(&origin)) {
         AUTO(strbuf_destroy) struct strbuf plain = mirror;
         strbuf_init(&mirror, out->alloc);

@@ -48,6 +48,9 @@ const char *plan_obstacle_of_nudge(const struct model *model, const struct mirro
     case MIRROR_STALLED:
         break;
     }
+    if (model->streams[mirror->stream].traits.is_queue_copy) {
+        return "a nudge cannot help: the observer feeds a queue's copy";
+    }
     if (!stream_name_is_intact(model->streams[mirror->stream].stream)) {
         return "cannot nudge the mirror: its name contains control or invisible characters";
     }

@@ -20,6 +20,7 @@
 #include "core/health/sourcing/sourcing_rows.h"
 #include "core/health/stream_life.h"
 #include "core/plan/logins/plan_accounts.h"
+#include "core/plan/mirrors/plan_queue_copy.h"
 #include "core/plan/recovery/plan_clear.h"
 #include "core/plan/sourcing/plan_sources.h"
 #include "farshore/base/text.h"
@@ -349,6 +350,11 @@ static bool has_marker(const struct plan_stream *stream)
     return home_marker_origin(stream->mirror) != NULL;
 }
 
+static bool has_real_mirror(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    return !has_marker(stream) && !plan_has_queue_copy(ctx, stream);
+}
+
 static const char *lack_of_switchover(const struct plan_ctx *ctx, const struct plan_stream *stream,
                                       const struct pair *pair)
 {
@@ -426,7 +432,7 @@ static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct pl
         /* A filtered mirror would be created again without its filter. */
         bool is_ours = text_equal(row->stream, stream->mirror) && !model->mirrors[m].is_partial;
         if (row->gone_mono_ns == NEVER && !model->mirrors[m].is_gone && !stream_is_move_copy(row) &&
-            (!is_ours || row->consumers > copies)) {
+            !row->traits.is_queue_copy && (!is_ours || row->consumers > copies)) {
             return JOIN(ctx->plan, DETACH_REASON, ": delete ", is_ours ? "the consumers of " : "",
                         row->stream, " first");
         }
@@ -493,7 +499,7 @@ void plan_continue_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     bool has_mirror = stream->earlier.mirror.presence != MOVE_ABSENT;
     if (has_mirror && must_detach(ctx, stream)) {
         stream->lack = lack_of_detaching(ctx, stream);
-        stream->is_detached = stream->lack == NULL && !has_marker(stream);
+        stream->is_detached = stream->lack == NULL && has_real_mirror(ctx, stream);
     }
 }
 
@@ -503,7 +509,7 @@ void plan_prepare_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     if (stream->lack == NULL && must_detach(ctx, stream)) {
         bool is_new = plan_gives_first_mirror(stream);
         stream->lack = lack_of_detaching(ctx, stream);
-        stream->is_detached = stream->lack == NULL && !has_marker(stream) && !is_new;
+        stream->is_detached = stream->lack == NULL && has_real_mirror(ctx, stream) && !is_new;
         stream->uncopied = is_new ? DETACH_REASON : NULL;
     }
     if (stream->lack == NULL && ctx->plan->verb != VERB_RECONCILE) {
@@ -839,6 +845,67 @@ static void add_marked_move(struct plan_ctx *ctx, const struct plan_stream *stre
     add_delete_mirror(ctx, stream, "unmark", stream->mirror);
 }
 
+/* Wait until the queue's copy of this name has the jobs. It is created if it is missing. */
+static void add_filled_copy(struct plan_ctx *ctx, const struct plan_stream *stream,
+                            const struct pair *pair, const char *id, const char *name)
+{
+    struct plan *plan = ctx->plan;
+    const char *config = EDITED(plan, plan_copy_config(plan, stream, pair->mirror.config, name),
+                                {"placement", goal_in_record(plan, stream, true)});
+    const char *note = plan_read_set(plan, stream->record, "note");
+    config = plan_edit_metadata(plan, config, PLAN_HOME, NULL);
+    config = note != NULL ? plan_edit_metadata(plan, config, RELOCATE_NOTE, plan_quote(plan, note))
+                          : config;
+    struct plan_step *step = STEP_OF(ctx, stream, DO_CLONE, id, "copy the jobs of ", stream->origin,
+                                     " into ", name, " in ", plan_next_standby(plan));
+    step_sends(plan, step, JS_STREAM_CREATE, name, config);
+    step->expect = stream->origin;
+    step->undo = "delete the copy and its pages";
+    step_add_bool(plan, step, PLAN_CATCH_UP, true);
+}
+
+/* The copy goes first, because without its pages it would claim jobs that it lacks. */
+static void add_copy_deletion(struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    char pages[STREAM_NAME_BYTES];
+    (void)queue_copy_pages_name(stream->mirror, pages);
+    const char *const names[] = {stream->mirror, plan_keep(ctx->plan, pages)};
+    for (size_t i = 0; i < 2; i++) {
+        struct plan_step *step =
+            STEP_OF(ctx, stream, DO_DELETE_MIRROR, i == 0 ? "delete-copy" : "delete-pages",
+                    "delete ", names[i], ", which is no longer needed");
+        step_sends(ctx->plan, step, JS_STREAM_DELETE, names[i], NULL);
+        step->expect = stream->origin;
+        step_add_bool(ctx->plan, step, COPY_OF_KEY, true);
+    }
+}
+
+/* A queue's copy never moves. The next standby gets its own first, so each region has the jobs all along. */
+static void add_copied_move(struct plan_ctx *ctx, const struct plan_stream *stream,
+                            const struct pair *pair)
+{
+    struct plan *plan = ctx->plan;
+    const char *primary = plan_next_primary(plan), *standby = plan_next_standby(plan);
+    char other[STREAM_NAME_BYTES];
+    if (is_placed_in(pair->mirror, standby)) {
+        add_filled_copy(ctx, stream, pair, "copy", stream->mirror);
+        add_origin_move(ctx, stream, pair, primary);
+        add_retention(ctx, stream);
+        add_unmark(ctx, stream);
+        return;
+    }
+    (void)queue_copy_other_name(stream->origin, stream->mirror, other);
+    const char *name = plan_keep(plan, other);
+    if (!verb_has(plan->verb, VERB_RETURNS_HOME) && is_placed_in(pair->origin, standby)) {
+        add_mark(ctx, stream, home_in(plan, pair, standby));
+    }
+    add_filled_copy(ctx, stream, pair, "copy", name);
+    add_origin_move(ctx, stream, pair, primary);
+    add_retention(ctx, stream);
+    add_filled_copy(ctx, stream, pair, "copy-again", name);
+    add_copy_deletion(ctx, stream);
+}
+
 /* False for streams that cannot be probed for writes: sealed ones, and those without subjects. */
 static bool accepts_writes(const struct plan_stream *stream, const struct pair *pair)
 {
@@ -898,6 +965,10 @@ static void add_relocation(struct plan_ctx *ctx, struct plan_stream *stream,
     bool has_tail = false;
     if (has_marker(stream)) {
         add_marked_move(ctx, stream, &pair, primary);
+        return;
+    }
+    if (plan_has_queue_copy(ctx, stream)) {
+        add_copied_move(ctx, stream, &pair);
         return;
     }
     if (plan_gives_first_mirror(stream) && !must_detach(ctx, stream)) {

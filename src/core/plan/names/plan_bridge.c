@@ -11,6 +11,7 @@
  */
 #include "plan_bridge.h"
 
+#include "core/plan/mirrors/plan_queue_copy.h"
 #include "core/plan/moves/plan_unfinished.h"
 #include "core/util/versions.h"
 #include "farshore/base/array.h"
@@ -94,6 +95,9 @@ static const char *find_stream_obstacle(struct plan_ctx *ctx, const struct plan_
                                  {false, JS_CONSUMER_PAUSE, stream->origin, ".*"},
                                  {false, is_queue ? JS_STREAM_PURGE : JS_CONSUMER_RESET,
                                   stream->origin, is_queue ? "" : ".*"}};
+    if (plan_has_queue_copy(ctx, stream)) {
+        return "the promoted copy lacks the jobs that have waited longest";
+    }
     if (has_untested_server(ctx)) {
         return "the bridge is not tested with servers newer than " VERSION_TESTED;
     }

@@ -12,6 +12,7 @@
 
 #include "core/health/mirrors/origin_break.h"
 #include "core/health/mirrors/taken_jobs.h"
+#include "core/plan/mirrors/plan_queue_copy.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/wide.h"
@@ -173,15 +174,19 @@ uint64_t plan_put_given_up(struct plan_ctx *ctx, const struct plan_stream *strea
     const struct model *model = ctx->model;
     struct holes_sample sample;
     uint64_t shown = 0;
-    if (!find_sample(ctx, stream, &sample)) {
+    uint32_t queue = plan_origin_row(model, stream);
+    uint32_t at = queue != ROW_NONE ? consumer_find(model, queue, consumer) : ROW_NONE;
+    if (at == ROW_NONE) {
         return floor;
     }
-    const struct stream_row *origin = plan_origin_of(model, stream);
-    uint32_t at = origin->first_consumer;
-    while (at != ROW_NONE && !text_equal(model->consumers[at].name, consumer)) {
-        at = model->consumers[at].next;
+    const struct consumer_row *row = &model->consumers[at];
+    if (holes_may_be_given_up(row->raw, row->redelivered) && plan_has_queue_copy(ctx, stream)) {
+        json_uint(out, HOLES_GIVEN_UP_FROM, 1);
+        json_int(out, COPY_GIVEN_UP_MOST, row->redelivered > 0 ? row->redelivered : INT64_MAX);
+        return floor;
     }
-    if (at == ROW_NONE || !shows_given_up(&sample, origin, &model->consumers[at], &shown)) {
+    if (!find_sample(ctx, stream, &sample) ||
+        !shows_given_up(&sample, &model->streams[queue], row, &shown)) {
         return floor;
     }
     uint64_t from = find_first_erased(ctx, stream, &sample);
@@ -308,6 +313,9 @@ void plan_put_holes(struct plan_ctx *ctx, struct plan_stream *stream, struct jso
     const struct stream_row *origin = plan_origin_of(ctx->model, stream);
     const struct stream_row *mirror = plan_mirror_of(ctx->model, stream);
     struct holes_sample sample;
+    if (plan_has_queue_copy(ctx, stream)) { /* its pages lack the finished jobs */
+        return;
+    }
     enum tri usable = has_usable_sample(ctx, stream, &sample);
     bool has_sample = usable == TRI_YES;
     if (usable == TRI_UNKNOWN) {

@@ -13,6 +13,7 @@
 #include "core/health/origin_quorum.h"
 #include "core/health/stream_quorum.h"
 #include "core/plan/mirrors/ack_limit.h"
+#include "core/plan/mirrors/plan_queue_copy.h"
 #include "core/plan/promotion/plan_evacuate.h"
 #include "core/plan/promotion/plan_unseen.h"
 #include "farshore/base/text.h"
@@ -182,6 +183,9 @@ static const char *find_obstacle(struct plan_ctx *ctx, const struct plan_stream 
                "later";
     }
     uint32_t consumers = 0;
+    if (plan_has_queue_copy(ctx, stream)) {
+        return plan_obstacle_of_pages(ctx, stream);
+    }
     if (text_equal(stream->retention, "workqueue") &&
         name_consumers(ctx, stream, &consumers) == NULL) {
         return "it is a work queue without a known consumer, so its mirror may have the only copy "
@@ -620,6 +624,13 @@ void plan_take_unique_name(struct plan_ctx *ctx, struct plan_stream *stream,
         stream->is_unread = raws->copy == NULL;
         stream->lack = stream->is_unread ? "the promoted stream's config is not known yet" : NULL;
         plan_record_reclaim(ctx, stream);
+        return;
+    }
+    if (plan_has_queue_copy(ctx, stream)) {
+        stream->lack = JOIN(
+            plan, "only a failover that gives it its name back restores its jobs from the copy",
+            is_wanted ? ", but " : ": use ^N in the console, or --keep-names",
+            is_wanted ? naming->obstacle : "");
         return;
     }
     stream->steps = life_path(plan->strategy->without_names, plan->verb, stream->state).steps;

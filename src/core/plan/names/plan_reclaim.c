@@ -22,6 +22,7 @@
 
 #include "core/health/mirrors/origin_break.h"
 #include "core/plan/limits/plan_space.h"
+#include "core/plan/mirrors/plan_queue_copy.h"
 #include "core/plan/mirrors/plan_quiet.h"
 #include "core/plan/moves/plan_move_copy.h"
 #include "core/plan/moves/plan_relocate.h"
@@ -450,6 +451,9 @@ static const char *mirror_config(struct plan_ctx *ctx, const struct plan_stream 
         config = EDITED(plan, config, {"name", plan_quote(plan, name)});
         config = plan_edit_metadata(plan, config, MOVE_COPY_KEY, NULL);
     }
+    if (queue_copy_is_or_was(json_span_text(raws->copy))) {
+        config = plan_copy_config(plan, stream, config, name);
+    }
     return plan_edit_metadata(plan, config, PLAN_HOME, plan_quote(plan, home));
 }
 
@@ -507,9 +511,12 @@ static struct plan_step *add_clone(struct plan_ctx *ctx, const struct plan_strea
 static void add_copying(struct plan_ctx *ctx, const struct plan_stream *stream, const char *config)
 {
     struct plan *plan = ctx->plan;
+    bool restores = plan_has_queue_copy(ctx, stream);
     struct plan_step *step = add_clone(ctx, stream, config,
                                        JOIN(plan, "create ", stream->origin, " in ", plan->to,
-                                            ", and copy ", stream->mirror, " into it"));
+                                            restores ? " with its saved jobs" : "", ", and copy ",
+                                            stream->mirror, " into it"));
+    step_add_flag(plan, step, COPY_RESTORES, restores);
     const char *consumer = plan_read_name(plan, json_span_text(stream->record), "sole_consumer");
     /* Clients must not see a copy that is deleted for its promotion, or ALIGN's marker. */
     bool serves =
@@ -849,7 +856,9 @@ static void add_mirroring(struct plan_ctx *ctx, const struct plan_stream *stream
     pair.origin = plan_final_mirror(plan, stream);
     struct plan_step *step =
         add_clone(ctx, &pair, mirror_config(ctx, stream, &raws),
-                  JOIN(plan, "recreate ", pair.origin, " as a mirror of ", stream->origin));
+                  JOIN(plan, "recreate ", pair.origin,
+                       plan_has_queue_copy(ctx, stream) ? " as the copy of " : " as a mirror of ",
+                       stream->origin));
     step_add_json(plan, step, PLAN_TAIL_RECORD, plan_tail_record(plan, stream));
     plan_mark_reducing(plan, stream, step);
     plan_add_recorded_readers(ctx, stream, "mirror_consumers", pair.origin, "reader");

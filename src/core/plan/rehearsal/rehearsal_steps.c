@@ -12,6 +12,7 @@
 #include "core/plan/plan_impl.h"
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/step_stream.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "rehearsal_impl.h"
@@ -154,6 +155,7 @@ static void rewrite_values(struct plan *plan, const struct rehearsal_stream *str
     step_replace_value(step, PLAN_READERS_OF, NULL);
     step_replace_value(step, "consumers", NULL);
     step_replace_value(step, PLAN_PRESETS, NULL);
+    step_replace_value(step, COPY_RESTORES, NULL);
     if (step->kind == DO_PRUNE) {
         step_add_text(plan, step, REHEARSAL_OF, stream->real->origin);
     }
@@ -200,6 +202,9 @@ static void take_step(struct plan_ctx *ctx, struct rehearsal_stream *stream,
     bool is_for_clients = step->kind == DO_HOLD_WATCHES || step->kind == DO_RELEASE_WATCHES;
     if (is_in_primary || is_for_clients || plan_step_value(step, PLAN_READER) != NULL) {
         return;
+    }
+    if (plan_step_value(step, COPY_RESTORES) != NULL) {
+        REMARK(stream, "the restore of its jobs is not rehearsed");
     }
     for (size_t i = 0; i < ARRAY_COUNT(kinds); i++) {
         if (kinds[i] == step->kind &&

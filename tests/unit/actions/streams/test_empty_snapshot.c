@@ -96,7 +96,7 @@ static void an_archive_has_its_start_the_floor_and_an_end_mark(void **state)
         "\"ack_floor\":{\"stream_seq\":300}}}\0\0\0\0\0";
     (void)state;
     strbuf_init(&snapshot, alloc_heap());
-    empty_archive_begin(&snapshot, 6, 1);
+    empty_archive_begin(&snapshot, 0, 6, 1);
     empty_archive_add_consumer(&snapshot, "c", json_span_text("{}"),
                                &(struct snapshot_position){.floor = 300});
     empty_archive_finish(&snapshot);

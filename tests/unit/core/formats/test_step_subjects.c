@@ -11,7 +11,7 @@
 static void every_placeholder_has_a_value(void **state)
 {
     (void)state;
-    const struct subject_names names = {"S", "E", "C", "A", "O", "I", "T", "F", "R", "U"};
+    const struct subject_names names = {"S", "E", "C", "A", "O", "I", "T", "F", "P", "R", "U"};
     const struct step_subjects *declared = NULL;
     char subject[PERMISSION_SUBJECT_BYTES];
     size_t count = 0;
