@@ -34,6 +34,7 @@ struct job_env {
 
 /* What the observer knows at this tick. A child's own rules decide what else is safe. */
 struct job_moment {
+    bool is_standing_by; /* another observer is the active one */
     bool is_free;        /* no run is open, and this observer is the active one */
     bool are_regions_ok; /* every configured region has the verdict OK */
     bool is_calm;        /* both */

@@ -114,8 +114,8 @@ static struct job_moment read_moment(const struct observer *self)
                              .is_thread_free = self->running == NO_JOB,
                              .is_locked = holder.state == LOCK_OTHERS,
                              .has_unfinished_move = alarms.counts[ALARM_UNFINISHED] > 0};
-    bool is_standing_by = store != NULL && state_store_role(store).is_standing_by;
-    now.is_free = !is_standing_by && !has_open_run(model, now.has_unfinished_move);
+    now.is_standing_by = store != NULL && state_store_role(store).is_standing_by;
+    now.is_free = !now.is_standing_by && !has_open_run(model, now.has_unfinished_move);
     now.is_calm = now.is_free && now.are_regions_ok;
     now.may_start = now.is_calm && now.is_thread_free;
     return now;

@@ -24,8 +24,6 @@
 #include "farshore/core/formats/lock_value.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_copies.h"
-#include "farshore/feeds/state_store.h"
-#include "farshore/session/session_state.h"
 #include "farshore/session/user_name.h"
 #include "job.h"
 
@@ -235,11 +233,10 @@ static void drop(struct fed_copy **link)
     free(fed);
 }
 
-static void tick_queues(void *state, const struct job_env *env, const struct job_moment *)
+static void tick_queues(void *state, const struct job_env *env, const struct job_moment *now)
 {
     struct observer_queues *self = state;
     int64_t now_ns = clock_mono_ns();
-    bool is_standing_by = state_store_role(session_store(env->session)).is_standing_by;
     for (struct fed_copy *fed = self->copies; fed != NULL; fed = fed->next) {
         if (fed->is_running && atomic_load(&fed->has_ended)) {
             take_result(fed);
@@ -249,7 +246,7 @@ static void tick_queues(void *state, const struct job_env *env, const struct job
     for (size_t at = 0; view_queue_copy(env->model, &at, &view);) {
         struct fed_copy *fed = take_copy(self, env->model, &view);
         if (fed != NULL) {
-            advance(fed, &view, is_standing_by);
+            advance(fed, &view, now->is_standing_by);
         }
     }
     for (struct fed_copy **link = &self->copies; *link != NULL;) {
