@@ -200,7 +200,7 @@ static void read_account(struct job_copier *copier, const struct stream_config *
     copier->budget_due_ns = clock_mono_ns() + BUDGET_NS;
 }
 
-/* The pages leave three times their size free, so that even many copies together never fill an account or a server. */
+/* A quarter of what is free, so that even many copies never fill an account or a server. Its usage may lack the last pages. */
 static int64_t count_spare_bytes(struct job_copier *copier, const struct stream_config *copy)
 {
     int64_t held = 0, most = BUDGET_BYTES;
@@ -213,7 +213,7 @@ static int64_t count_spare_bytes(struct job_copier *copier, const struct stream_
         read_account(copier, copy);
         const int64_t spaces[] = {copier->account_free_bytes, copier->round->free_bytes};
         for (size_t i = 0; i < 2; i++) {
-            most = spaces[i] >= 0 ? wide_least(most, spaces[i] / 3) : most;
+            most = spaces[i] >= 0 ? wide_least(most, spaces[i] / 4) : most;
         }
     }
     return job_pages_can_list(&copier->pages, copier->held_count) ? wide_minus(most, held) : 0;
@@ -225,6 +225,8 @@ struct adding {
     struct job_copier *copier;
     struct strbuf page; /* it replaces the last page if it began as copier->newest */
     uint64_t key, found;
+    uint64_t refused_seq; /* of the first job beyond spare_bytes; 0 if there is none */
+    int64_t spare_bytes;
     size_t part_bytes;
     bool joins, has_news;
 };
@@ -263,7 +265,12 @@ static enum fs_status write_page(struct adding *adding, struct err *err)
 static enum fs_status add_job(void *context, size_t, struct json_span job, struct err *err)
 {
     struct adding *adding = context;
-    if (job.length == 0) {
+    if (job.length == 0 || adding->refused_seq != 0) {
+        return ST_OK;
+    }
+    adding->spare_bytes -= (int64_t)job.length + 1;
+    if (adding->spare_bytes < 0) {
+        adding->refused_seq = json_u64(job, "seq");
         return ST_OK;
     }
     if (adding->page.length > 0 && adding->page.length + job.length >= adding->part_bytes) {
@@ -302,11 +309,12 @@ static enum fs_status find_start(struct job_copier *copier, const struct stream_
 
 /* Copy the jobs among so many sequences. A get of a finished job counts as an API error, so those shrink the window. */
 static enum fs_status copy_jobs(struct job_copier *copier, uint64_t first, uint64_t count,
-                                struct err *err)
+                                int64_t spare_bytes, struct err *err)
 {
     const struct copier_round *round = copier->round;
     struct message_get rows[MESSAGE_GETS_MOST];
     AUTO(adding_end) struct adding adding = {.copier = copier,
+                                             .spare_bytes = spare_bytes,
                                              .part_bytes = job_pages_part_bytes(&copier->pages),
                                              .joins = copier->newest.length > 0};
     strbuf_init(&adding.page, alloc_heap());
@@ -322,7 +330,7 @@ static enum fs_status copy_jobs(struct job_copier *copier, uint64_t first, uint6
     TRY(job_pages_settle(&copier->pages, err));
     uint64_t window = 4 * adding.found < count ? copier->window / 2 : 2 * copier->window;
     copier->window = (uint64_t)wide_clamp(wide_signed(window), WINDOW_LEAST, MESSAGE_GETS_MOST);
-    copier->cursor = first + count - 1;
+    copier->cursor = (adding.refused_seq != 0 ? adding.refused_seq : first + count) - 1;
     return ST_OK;
 }
 
@@ -341,10 +349,14 @@ static enum fs_status add_jobs(struct job_copier *copier, const struct stream_in
     int64_t count =
         wide_least(wide_signed(state->last_seq - first + 1), wide_signed(copier->window));
     count = wide_least(count, wide_later(READ_BYTES / each, 1));
-    count = wide_least(count, count_spare_bytes(copier, copy) / each);
-    *lacks_space = count == 0;
+    int64_t spare_bytes = count_spare_bytes(copier, copy);
+    count = wide_least(count, spare_bytes / each);
     copier->cursor = first - 1;
-    return count > 0 ? copy_jobs(copier, first, (uint64_t)count, err) : ST_OK;
+    if (count > 0) {
+        TRY(copy_jobs(copier, first, (uint64_t)count, spare_bytes, err));
+    }
+    *lacks_space = copier->cursor < first;
+    return ST_OK;
 }
 
 /* ---- a round ---- */

@@ -227,7 +227,7 @@ def observers(farshore):
         site.fill("jobs.big", 100, 100_000)
         retry("the end of the budget", lambda: site.states() == {"JOBS_COPY": "STALLED"}, 40)
         used = site.info("FARSHORE_PAGES_JOBS_COPY")["state"]["bytes"]
-        check("the pages leave most of the account's free space", 1e6 < used < 7e6, used)
+        check("the pages take at most a quarter of the account's space", 1e6 < used < 5.05e6, used)
         for job in site.stored("JOBS"):
             if job["subject"] == "jobs.big":
                 site.ask("STREAM.MSG.DELETE.JOBS", {"seq": job["seq"], "no_erase": True})
