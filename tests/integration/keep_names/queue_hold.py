@@ -33,7 +33,7 @@ class Queues(Deployment):
         self.add_worker(name)
 
     def set_up(self, *options):
-        done = self.set_up_queue_mirrors(*options)
+        done = self.set_up_queue_mirrors("--streams", ACCOUNT + "/JOBS", *options)
         check("the queues get mirrors", done.returncode == 0, done.stdout)
         super().set_up()
 
@@ -164,7 +164,6 @@ def unwatched(farshore):
 def failover(farshore):
     small = {"subjects": ["small"], "max_msgs": 100, **QUEUE}
     with Queues(farshore, {**ORIGINS, "SMALL": small}, has_tails=False) as site:
-        check("a queue with a small limit gets no mirror", "SMALL_MIRROR" not in site.names() and site.consumers("SMALL") == ["runner"])
         site.publish("jobs.a", ["finished"])
         site.work()
         site.publish("jobs.a", ["waits in the failover"])

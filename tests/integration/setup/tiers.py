@@ -80,7 +80,7 @@ def space(nats):
 
 
 def queues(nats, out, version):
-    made = {name for name in nats.names("BIG") if "MIRROR" in name or "COPY" in name}
+    made = {name for name in nats.names("BIG") if name.endswith(("_MIRROR", "_COPY"))}
     if version >= (2, 15):
         expect("each queue gets a copy and its pages",
                made == {prefix + name + "_COPY" for prefix in ("", "FARSHORE_PAGES_") for name in ("JOBS", "NEWS")}, out)
