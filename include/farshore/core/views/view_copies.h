@@ -39,7 +39,7 @@ bool view_surplus(const struct model *model, const struct stream_priority *archi
 struct queue_copy_view {
     const char *account, *copy, *region, *queue, *queue_region;
     uint64_t digest; /* changes with the queue's jobs, and when the copy is created again */
-    bool is_stalled; /* nobody has copied the newest jobs */
+    bool is_stalled; /* the newest jobs are not being copied */
     int64_t
         free_bytes; /* of its kind of storage, on the fullest server of its region; -1 if unknown */
 };

@@ -32,7 +32,7 @@ static enum fs_status feed(const struct copier_round *round, struct err *err)
 }
 
 void unfed_copy_attend(struct step_ctx *ctx, struct unfed_copy *self, const char *queue,
-                       const struct stream_info *copy, int64_t patience_ns)
+                       const struct stream_info *copy, int64_t delay_ns)
 {
     char name[STREAM_NAME_BYTES];
     struct err err = {0};
@@ -40,7 +40,7 @@ void unfed_copy_attend(struct step_ctx *ctx, struct unfed_copy *self, const char
         self->last_seq = copy->state.last_seq;
         self->since_ns = clock_mono_ns();
     }
-    self->is_taken_over = self->is_taken_over || clock_mono_ns() - self->since_ns >= patience_ns;
+    self->is_taken_over = self->is_taken_over || clock_mono_ns() - self->since_ns >= delay_ns;
     if (!self->is_taken_over || !json_get_text(copy->config.name, "", name, sizeof(name))) {
         return;
     }

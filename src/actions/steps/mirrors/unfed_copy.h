@@ -14,10 +14,10 @@ struct unfed_copy {
 };
 
 /*
- * Call it at each check that finds the copy behind. Once that has not advanced for patience_ns, each call feeds it
+ * Call it at each check that finds the copy behind. Once that has not advanced for delay_ns, each call feeds it
  * for about a second. A failure becomes the step's note.
  */
 void unfed_copy_attend(struct step_ctx *ctx, struct unfed_copy *self, const char *queue,
-                       const struct stream_info *copy, int64_t patience_ns);
+                       const struct stream_info *copy, int64_t delay_ns);
 
 #endif
