@@ -134,6 +134,16 @@ static void await_thread(struct check_ctx *check_ctx)
     check_ctx->is_surveyed = false;
 }
 
+/* A late reply must not make a check UNKNOWN that one more poll would decide. */
+static void await_evidence(struct check_ctx *check_ctx)
+{
+    const struct model *model = session_model(check_ctx->live.session);
+    while (!check_ctx->live.is_interrupted && check_ctx->options->for_ns <= 0 &&
+           agreement_is_confirming(model, AGREE_FOR_PLAN)) {
+        ev_run(check_ctx->live.loop, EVRUN_ONCE);
+    }
+}
+
 /* Observe and survey at the same time. Returns the exit code. */
 static int run(struct check_ctx *check_ctx)
 {
@@ -159,6 +169,7 @@ static int run(struct check_ctx *check_ctx)
         }
         await_thread(check_ctx);
     }
+    await_evidence(check_ctx);
     if (live->is_interrupted) {
         return STATUS_UNKNOWN;
     }

@@ -486,6 +486,20 @@ static bool is_confirming_no_mirror(const struct model *model)
     return false;
 }
 
+/* A loss is estimated from the origin's rate, for which its leader must reply twice in a row. */
+static bool is_measuring_rate(const struct model *model)
+{
+    for (uint32_t i = 0; i < model->stream_count; i++) {
+        const struct stream_row *row = &model->streams[i];
+        if (row->first_mirror != ROW_NONE && row->is_from_leader && !row->is_past &&
+            model_age(model, row->sample_mono_ns) <= MISSES * model->interval_ns &&
+            !history_has_rate(&row->history)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool agreement_is_confirming(const struct model *model, enum agreement_use use)
 {
     if (model_age(model, model->begun_mono_ns) >=
@@ -498,7 +512,8 @@ bool agreement_is_confirming(const struct model *model, enum agreement_use use)
             return true;
         }
     }
-    return use == AGREE_FOR_STATUS && is_confirming_no_mirror(model);
+    return (use != AGREE_FOR_RECONCILE && is_measuring_rate(model)) ||
+           (use == AGREE_FOR_STATUS && is_confirming_no_mirror(model));
 }
 
 const char *agreement_gap_text(enum agreement_gap gap)

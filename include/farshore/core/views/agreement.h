@@ -59,8 +59,8 @@ enum agreement_gap agreement_find_gap(const struct agreement *agreement, const s
                                       enum agreement_use use);
 
 /*
- * Has the process seen a partition or, for `status`, a stream without a mirror, which it has not yet
- * observed for long enough to report? It should then go on observing. False after a few intervals.
+ * Has the process seen a partition, an origin's writes or, for `status`, a stream without a mirror, which it
+ * has not yet observed for long enough to report? It should then go on observing. False after a few intervals.
  */
 bool agreement_is_confirming(const struct model *model, enum agreement_use use);
 

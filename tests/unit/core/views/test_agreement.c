@@ -431,6 +431,24 @@ static void status_observes_a_stream_without_a_mirror_until_it_counts(void **sta
     assert_int_equal(coverage.bare, 1);
 }
 
+static void a_new_process_observes_a_living_origin_until_its_loss_is_known(void **state)
+{
+    (void)state;
+    (void)first_round((struct round){.has_no_observer = true});
+    assert_false(world_mirror_view(&world, "APP", "EVENTS_MIRROR").loss.is_known);
+    assert_true(agreement_is_confirming(world.model, AGREE_FOR_PLAN));
+    sample_origins_again();
+    assert_true(world_mirror_view(&world, "APP", "EVENTS_MIRROR").loss.is_known);
+    assert_false(agreement_is_confirming(world.model, AGREE_FOR_PLAN));
+}
+
+static void it_does_not_wait_for_the_rate_of_a_dead_origin(void **state)
+{
+    (void)state;
+    (void)first_round((struct round){.has_no_observer = true});
+    assert_false(agreement_is_confirming(world.model, AGREE_FOR_PLAN));
+}
+
 #define HEALTHY(test) cmocka_unit_test_setup_teardown(test, healthy, end)
 #define OUTAGE(test) cmocka_unit_test_setup_teardown(test, outage, end)
 
@@ -441,6 +459,8 @@ int main(void)
         HEALTHY(status_observes_a_stream_without_a_mirror_until_it_counts),
         HEALTHY(a_new_process_observes_a_partition_until_it_is_the_verdict),
         OUTAGE(one_round_confirms_an_outage_and_the_loss_has_a_range),
+        HEALTHY(a_new_process_observes_a_living_origin_until_its_loss_is_known),
+        OUTAGE(it_does_not_wait_for_the_rate_of_a_dead_origin),
         HEALTHY(without_an_observer_nothing_is_confirmed),
         HEALTHY(ok_is_stale_once_the_observer_has_missed_a_save),
         OUTAGE(down_is_stale_after_three_seconds),
