@@ -21,7 +21,7 @@
 #include "farshore/base/thread.h"
 #include "farshore/config/config.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/queue_hold.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/model/names_mode.h"
 #include "farshore/core/views/view_account.h"
 #include "farshore/core/views/view_applications.h"

@@ -17,12 +17,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "farshore/actions/job_copier.h"
 #include "farshore/actions/link_pace.h"
 #include "farshore/actions/lock.h"
 #include "farshore/actions/mirror_direct.h"
 #include "farshore/actions/mirror_link.h"
 #include "farshore/actions/pair_store.h"
-#include "farshore/actions/queue_consumers.h"
 #include "farshore/actions/run_copy.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
@@ -32,7 +32,6 @@
 #include "farshore/base/wait.h"
 #include "farshore/config/state_folder.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/scaling.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/edit.h"
@@ -42,7 +41,6 @@
 #include "farshore/setup/setup_query.h"
 #include "farshore/setup/setup_tail.h"
 #include "setup_pace.h"
-#include "setup_queue.h"
 
 #define HEARTBEAT_NS NS_PER_S /* of a mirror's consumer */
 #define SUBJECT_MOST_BYTES (SETUP_NAME_BYTES + 64)
@@ -163,23 +161,14 @@ static bool read_back(struct mirror_ctx *ctx, int64_t replicas, int64_t messages
     }
 }
 
-static enum fs_status remove_consumers(struct mirror_ctx *ctx, struct err *err)
-{
-    return queue_consumers_remove(ctx->api, &ctx->right, ctx->mirror->region,
-                                  json_span_buf(&ctx->config), err);
-}
-
-/* Set ctx->config, and give a queue the consumers that its copy needs. False: the row has failed. */
+/* Set ctx->config, and give a queue's copy its pages. False: the row has failed. */
 static bool prepare(struct mirror_ctx *ctx)
 {
     struct setup_mirror *mirror = ctx->mirror;
     struct err err = {0};
-    if (ctx->facts->far == NULL && setup_is_queue(mirror->origin)) {
-        (void)queue_consumers_prepare(ctx->api, &ctx->right, mirror->region,
-                                      json_span_buf(&mirror->config), &ctx->config, &err);
-    } else {
-        strbuf_put(&ctx->config, mirror->config.text);
-    }
+    strbuf_put(&ctx->config, mirror->config.text);
+    (void)job_copier_create_pages(ctx->api, &ctx->right, mirror->region,
+                                  json_span_buf(&mirror->config), &err);
     if (err.status != ST_OK || ctx->config.has_failed) {
         set_state(mirror, SETUP_MIRROR_FAILED, err.status != ST_OK ? err.text : "out of memory");
     }
@@ -192,9 +181,6 @@ static enum fs_status change(struct mirror_ctx *ctx, const char *prefix, const c
 {
     const char *subject = JS_SUBJECT(prefix, ctx->mirror->name);
     struct api_request request = {.region = ctx->mirror->region, .subject = subject, .body = body};
-    if (body == NULL) {
-        TRY(remove_consumers(ctx, err));
-    }
     TRY(api_change(ctx->api, &ctx->right, &request, &ctx->reply, err));
     if (body != NULL && ctx->reply.code == JS_ERR_NEEDS_MAX_BYTES) {
         char limit[NUMBER_TEXT_BYTES];
@@ -472,34 +458,6 @@ static enum fs_status create_tail(struct mirror_ctx *ctx, struct err *err)
     return ST_OK;
 }
 
-static void repair_consumers(struct mirror_ctx *ctx)
-{
-    struct setup_mirror *row = ctx->mirror;
-    struct err err = {0};
-    const struct ready_stream copy = read_stream(ctx, row->name);
-    if (!queue_has_window(json_span_text(copy.config))) {
-        set_state(row, SETUP_MIRROR_FAILED, "it has changed or does not respond; run setup again");
-    } else if (queue_consumers_repair(ctx->api, &ctx->right, row->region,
-                                      json_span_text(copy.config),
-                                      setup_queue_window(row->origin, &copy), &err) != ST_OK) {
-        set_state(row, SETUP_MIRROR_FAILED, err.text);
-    } else {
-        row->state = SETUP_MIRROR_CREATED;
-    }
-}
-
-static enum fs_status create_copy(struct mirror_ctx *ctx, struct err *err)
-{
-    enum fs_status status =
-        ctx->mirror->tail_of != NULL ? create_tail(ctx, err) : create_mirror(ctx, err);
-    bool is_refused = status == ST_OK && ctx->reply.outcome == OUTCOME_REFUSED &&
-                      ctx->mirror->state == SETUP_MIRROR_FAILED &&
-                      queue_has_window(json_span_buf(&ctx->config));
-    return is_refused && read_stream(ctx, ctx->mirror->name).config == NULL
-               ? remove_consumers(ctx, err)
-               : status;
-}
-
 /* Each further mirror of the account would wait for the same link. */
 static void fail_account(const struct step_texts *texts, size_t count,
                          const struct setup_mirror *failed)
@@ -551,10 +509,8 @@ static enum fs_status create_one(const struct batch *batch, const struct step_te
     ctx.right.step = step->id;
     ready_facts_begin(&ctx.reads, alloc_heap());
     strbuf_init(&ctx.config, alloc_heap());
-    if (setup_queue_is_repair(mirror)) {
-        repair_consumers(&ctx);
-    } else if (mirror->state == SETUP_MIRROR_MISSING) {
-        status = create_copy(&ctx, err);
+    if (mirror->state == SETUP_MIRROR_MISSING) {
+        status = mirror->tail_of != NULL ? create_tail(&ctx, err) : create_mirror(&ctx, err);
     }
     strbuf_destroy(&ctx.config);
     setup_pace_finish(ctx.pace, mirror);
@@ -839,19 +795,17 @@ static struct plan_step step_of(struct step_texts *own, size_t index)
     const struct setup_mirror *mirror = own->mirror;
     (void)snprintf(own->id, sizeof(own->id), "mirror.%zu", index + 1);
     text_copy(own->subject, sizeof(own->subject), JS_SUBJECT(JS_STREAM_CREATE, mirror->name));
-    bool is_repair = setup_queue_is_repair(mirror);
     return (struct plan_step){
         .kind = DO_MIRROR,
         .id = own->id,
-        .title = is_repair                 ? "create the consumers that a mirror needs on its queue"
-                 : mirror->tail_of != NULL ? "create a tail mirror beside the origin"
-                                           : "create a mirror in the other region",
+        .title = mirror->tail_of != NULL ? "create a tail mirror beside the origin"
+                                         : "create a mirror in the other region",
         .account = mirror->account->name,
         .account_key = mirror->account->key,
         .stream = mirror->name,
         .region = mirror->region,
-        .subject = is_repair ? NULL : own->subject,
-        .body = is_repair ? NULL : mirror->config.text,
+        .subject = own->subject,
+        .body = mirror->config.text,
         .expect = mirror->origin->name,
         .expect_region = mirror->far_account != NULL ? mirror->origin->region : NULL,
         .undo = "delete the mirror"};

@@ -17,14 +17,12 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_tier.h"
-#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/reduced_mirror.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/setup/setup_spread.h"
 #include "farshore/setup/setup_tail.h"
 #include "setup_budget.h"
-#include "setup_queue.h"
 #include "setup_room.h"
 
 #define TAIL_WINDOW_NS (900 * NS_PER_S)     /* three times the default stream RPO */
@@ -396,7 +394,7 @@ static bool has_failed_mirror(const struct setup_state *state, const struct setu
     return false;
 }
 
-/* Across domains a queue has no hold, so its mirror removes the jobs for which it has no consumer. */
+/* A work queue's mirror removes the jobs for which the queue has no consumer. */
 static bool needs_opt_in(const struct setup_state *state, const struct setup_mirror *row)
 {
     return state->is_unattended && row->far_account != NULL && setup_is_work_queue(row->origin) &&
@@ -505,11 +503,6 @@ static void fit_rows(const struct setup_state *state, const struct ledgers *ledg
                       "a mirror removes the jobs that arrive while the queue has no consumer; to "
                       "accept that, list the queue under copies.auto_mirror_may_take_jobs");
             row->needs_opt_in = true;
-        } else if (row->tail_of == NULL && setup_queue_is_too_small(state, row->origin)) {
-            row->state = SETUP_MIRROR_SKIPPED;
-            text_copy(row->why, sizeof(row->why),
-                      QUEUE_TOO_SMALL ". A failover creates it empty, and the gates save its jobs. "
-                                      "For a mirror, " QUEUE_TOO_SMALL_FIX);
         } else if (refuses_consumers(row->origin)) {
             row->state = SETUP_MIRROR_FAILED;
             text_copy(row->why, sizeof(row->why),
@@ -592,7 +585,6 @@ enum fs_status setup_fit(struct setup_state *state, struct err *err)
     if (state->wants_tails) {
         fit_rows(state, &ledgers, &state->tails, entries);
     }
-    setup_queue_find_repairs(state);
     fit_spread(state, room);
     TEXT_BUF(lines);
     setup_room_report(room, &lines);

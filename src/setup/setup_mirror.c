@@ -28,11 +28,16 @@
 #include "farshore/core/plan/plan_step.h"
 #include "farshore/core/util/edit.h"
 
-bool setup_wants_copy(const struct setup_facts *facts, const struct ready_stream *origin)
+static bool suits_copy(const struct setup_facts *facts, const struct ready_stream *origin)
 {
     const struct stream_config config = stream_config_of_text(origin->config);
-    return facts->copies_queues && config.removes_acked && !config.is_mirror &&
+    return facts->far == NULL && config.removes_acked && !config.is_mirror &&
            !mqtt_is_handshake(origin->name) && strverscmp(facts->lowest_version, "2.15") >= 0;
+}
+
+bool setup_wants_copy(const struct setup_facts *facts, const struct ready_stream *origin)
+{
+    return facts->copies_queues && suits_copy(facts, origin);
 }
 
 const char *setup_mirror_obstacle(const struct setup_facts *facts,
@@ -55,6 +60,9 @@ const char *setup_mirror_obstacle(const struct setup_facts *facts,
     }
     if (setup_wants_copy(facts, origin)) {
         return NULL;
+    }
+    if (suits_copy(facts, origin) && !queue_accepts_mirror(&config)) {
+        return QUEUE_NEEDS_NAMES;
     }
     return queue_mirror_hazard(config.raw, json_span_text(origin->consumer_list),
                                facts->lowest_version, facts->highest_version,

@@ -148,7 +148,7 @@ void setup_direction_settle(struct setup_direction *direction)
     }
 }
 
-static bool has_move(const struct setup_facts *facts, const struct ready_stream *stream)
+bool setup_is_in_move(const struct setup_facts *facts, const struct ready_stream *stream)
 {
     for (struct json_list moves = json_list(json_span_text(facts->moves), "");
          json_list_object(&moves);) {
@@ -197,7 +197,8 @@ bool setup_is_in_failover(const struct setup_direction *direction,
 {
     const struct ready_stream *old = find_old_origin(direction, stream);
     const struct ready_stream *successor = find_noted_successor(direction, stream);
-    if (has_move(direction->from_facts, stream) || has_move(direction->to_facts, stream)) {
+    if (setup_is_in_move(direction->from_facts, stream) ||
+        setup_is_in_move(direction->to_facts, stream)) {
         text_copy(why, ERR_TEXT_BYTES,
                   "in an unfinished move; \"farshore status\" names the verb that finishes it");
     } else if (is_away_from_home(direction->account, stream)) {

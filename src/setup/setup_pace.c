@@ -25,7 +25,6 @@
 #include "farshore/core/plan/estimate.h"
 #include "farshore/core/util/small_json.h"
 #include "farshore/core/util/wide.h"
-#include "setup_queue.h"
 
 #define QUERY_NS NS_PER_S
 #define REPORT_NS (2 * NS_PER_S)
@@ -120,8 +119,7 @@ struct setup_pace *setup_pace_open(const struct setup_creation *creation)
     }
     for (size_t i = 0; i < state->mirrors.count; i++) {
         struct setup_mirror *row = &state->mirrors.rows[i];
-        if (row->state == SETUP_MIRROR_MISSING && !setup_queue_is_repair(row) &&
-            row->origin->bytes > LINK_NEGLIGIBLE_BYTES) {
+        if (row->state == SETUP_MIRROR_MISSING && row->origin->bytes > LINK_NEGLIGIBLE_BYTES) {
             add_copy(pace, row->account, row->origin, row->name, row->region, 0)->mirror = row;
         }
     }

@@ -18,7 +18,6 @@
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/formats/queue_copy.h"
-#include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/step_subjects.h"
 #include "farshore/core/formats/watcher_report.h"
@@ -48,10 +47,6 @@
 #define OBSERVING                                                                                  \
     "$KV.FARSHORE_STATE.>\n" JS_DIRECT_GET "KV_FARSHORE_STATE.>\n"                                 \
     JS_DIRECT_GET "KV_FARSHORE_LOCK.>\n" JS_DIRECT_GET "*.$KV.FARSHORE_STATE.>\n"
-#define HOLDING JS_CONSUMER_RESET "*." QUEUE_HOLD "\n" JS_ACK "*." QUEUE_HOLD ".>\n"
-#define CONSUMER_EVENTS                                                                            \
-    "$JS.EVENT.ADVISORY.CONSUMER.CREATED.*.*\n$JS.EVENT.ADVISORY.CONSUMER.DELETED.*.*\n"           \
-    JS_API_CONSUMER "DELETE.*.*\n" JS_ACK ">\n"
 /* clang-format on */
 #define REHEARSING                                                                                 \
     CANARY_RESULT_SUBJECT "\n" CANARY_RESULT_GET "\n" REHEARSAL_LOCK_SUBJECT                       \
@@ -63,13 +58,13 @@ static const struct {
     const char *home; /* only in the account that stores farshore's own streams */
 } publishes[] = {
     [SETUP_ACCOUNT_VIEW] = {POLLING READING_RUNS, ""},
-    [SETUP_ACCOUNT_OBSERVE] = {POLLING PROBING HOLDING, OBSERVING},
+    [SETUP_ACCOUNT_OBSERVE] = {POLLING PROBING, OBSERVING},
     [SETUP_VIEW] = {VIEWING READING_RUNS WATCHER_STATUS_SUBJECT "\n", ""},
     [SETUP_GATE] = {GATING SHARE_REPLY_SUBJECTS "\n", ""},
     [SETUP_DOMAIN_WATCHER] = {SETUP_DOMAIN_WATCHER_SUBJECTS(""), ""},
     [SETUP_OPERATOR_SYS] = {MONITORING DEAD_CONNECTIONS_PREFIX "*" DEAD_CONNECTIONS_SUFFIX "\n",
                             ""},
-    [SETUP_OBSERVE] = {PROBING HOLDING JS_CONSUMER_LIST "*\n", OBSERVING},
+    [SETUP_OBSERVE] = {PROBING JS_CONSUMER_LIST "*\n", OBSERVING},
     [SETUP_OPERATOR_APP] = {CANARY_SUBJECT "\n" WRITE_PROBE_TRACE_SUBJECT "\n", REHEARSING},
 };
 
@@ -169,9 +164,6 @@ void setup_subscribe_subjects(enum setup_role role, struct strbuf *out)
     if (role == SETUP_OBSERVE || role == SETUP_ACCOUNT_OBSERVE || role == SETUP_OPERATOR_APP) {
         strbuf_put(out, JS_CONSUMER_NEXT "*.*\n");
     }
-    if (role == SETUP_OBSERVE || role == SETUP_ACCOUNT_OBSERVE) {
-        strbuf_put(out, CONSUMER_EVENTS);
-    }
     if (role == SETUP_OPERATOR_APP) {
         strbuf_put(out, JS_DIRECT_GET ">\n" JS_CONSUMER_CREATE ">\n");
     }
@@ -218,7 +210,7 @@ static void put_copying(const char *queue, struct strbuf *out)
     if (!is_literal(queue) || strchr(queue, '\\') != NULL) {
         return;
     }
-    STRBUF_PUT(out, JS_MSG_GET, queue, "\n");
+    STRBUF_PUT(out, JS_MSG_GET, queue, "\n", JS_DIRECT_GET, queue, "\n");
     for (size_t i = 0; i < ARRAY_COUNT(suffixes); i++) {
         STRBUF_PUT(out, JS_STREAM_PURGE, queue, suffixes[i], "\n");
         STRBUF_PUT(out, JS_MSG_GET, PAGES_PREFIX, queue, suffixes[i], "\n");

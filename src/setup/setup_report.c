@@ -615,6 +615,20 @@ static void put_catchup_advice(const struct setup_state *state, struct strbuf *o
     }
 }
 
+static void put_observer_advice(const struct setup_state *state, struct strbuf *out)
+{
+    for (size_t i = 0; i < state->upgrades.count; i++) {
+        const struct setup_upgrade *row = &state->upgrades.rows[i];
+        if (row->yields_to_copy && row->state == SETUP_MIRROR_CREATED) {
+            strbuf_put(
+                out,
+                "\nOnly an observer of this release copies new jobs. Unless you have done so, run "
+                "\"farshore setup logins\" now,\nand install the observer's folder again.\n");
+            return;
+        }
+    }
+}
+
 static void put_adoption_advice(const struct setup_state *state, struct strbuf *out)
 {
     if (state->upgrades.unadopted > 0) {
@@ -631,6 +645,7 @@ void setup_report_next(const struct setup_state *state, const char *config, stru
 {
     put_queue_fixes(state, out);
     put_way_out(state, out);
+    put_observer_advice(state, out);
     put_adoption_advice(state, out);
     put_catchup_advice(state, out);
     if (setup_is_missing(state)) {

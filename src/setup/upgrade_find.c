@@ -19,13 +19,10 @@
 #include "farshore/core/formats/full_mirror.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/queue_copy.h"
-#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/setup/setup_tail.h"
 #include "setup_room.h"
 #include "upgrade_step.h"
-
-#define TAKES_NO_JOBS "with the new one, a release that recreates a consumer loses no jobs"
 
 bool setup_upgrade_replaces(const struct setup_upgrade *row)
 {
@@ -94,7 +91,9 @@ bool upgrade_is_in_run(const struct setup_facts *facts, const struct setup_upgra
                                               .twin = row->account,
                                               .from = row->origin->region,
                                               .to = row->region};
-    if (!setup_is_in_failover(&direction, row->origin, state)) {
+    /* A copy takes over the records that a failover has left in the mirror. */
+    bool may_stay_away = row->yields_to_copy && !setup_is_in_move(facts, row->origin);
+    if (may_stay_away || !setup_is_in_failover(&direction, row->origin, state)) {
         return false;
     }
     (void)snprintf(why, ERR_TEXT_BYTES, "its origin is %.480s", state);
@@ -135,8 +134,6 @@ static void judge_replacement(const struct setup_facts *facts, struct setup_upgr
                        row->copy);
     } else if (row->stalled_ns != 0) {
         text_copy(row->why, sizeof(row->why), "it is full, and has stopped copying");
-    } else if (setup_is_queue(row->origin)) {
-        text_copy(row->why, sizeof(row->why), TAKES_NO_JOBS);
     } else {
         (void)snprintf(row->why, sizeof(row->why),
                        row->is_quiet ? "the new one answers no gets of %.255s, also in an outage"
@@ -166,13 +163,6 @@ static const struct ready_stream *find_in(const struct search *search, const cha
                : NULL;
 }
 
-/* The servers are new enough for that wherever mirrors are upgraded. */
-static bool takes_window(const struct ready_stream *origin)
-{
-    const struct stream_config config = stream_config_of_text(origin->config);
-    return queue_suits_window(&config);
-}
-
 /* True if the queue has a copy, or its mirror's row, which is the last one, gives it one. */
 static bool has_or_gets_copy(const struct search *search, const struct ready_stream *origin,
                              const struct ready_stream *mirror)
@@ -196,11 +186,8 @@ static void find_tail(const struct search *search, const struct ready_stream *or
         return;
     }
     row.yields_to_copy = has_or_gets_copy(search, origin, mirror);
-    row.takes_window = takes_window(origin) && !queue_has_window(config);
     text_copy(row.why, sizeof(row.why),
-              row.yields_to_copy ? "a queue with a copy has no tail mirror"
-              : row.takes_window ? TAKES_NO_JOBS
-                                 : "");
+              row.yields_to_copy ? "a queue with a copy has no tail mirror" : "");
     if (row.why[0] != '\0' || !auto_mark_is_set(config)) {
         search->out->rows[search->out->count++] = row;
     }
@@ -242,7 +229,6 @@ static void judge_mirror(const struct search *search, struct setup_upgrade *row,
     bool is_marked = auto_mark_is_set(config.raw);
     if (!row->is_begun && row->stalled_ns == 0 && upgrade_is_current(row, &config)) {
         row->copy[0] = '\0';
-        row->takes_window = false;
         if (is_marked || own_kind != NULL) {
             return;
         }
@@ -263,6 +249,28 @@ static void judge_mirror(const struct search *search, struct setup_upgrade *row,
                        row->origin->name);
     }
     search->out->rows[search->out->count++] = *row;
+}
+
+/* A queue's mirror may have any name, and a failover leaves it beside the queue. False if there is none. */
+static bool find_queue_mirror(const struct search *search, const struct ready_stream *origin)
+{
+    const struct setup_account *account = search->account;
+    struct setup_upgrade row = {.account = account, .origin = origin, .yields_to_copy = true};
+    for (size_t i = 0; i < account->stream_count; i++) {
+        const struct ready_stream *mirror = &account->streams[i];
+        bool is_in_pair = text_equal(mirror->region, search->facts->primary) ||
+                          text_equal(mirror->region, search->facts->standby);
+        if (is_in_pair && setup_is_mirror_of(mirror, origin->name) && !setup_is_own(mirror->name) &&
+            !stream_config_of_text(mirror->config).is_queue_copy &&
+            !setup_is_listed(search->archives, account, mirror->name) &&
+            queue_copy_other_name(origin->name, mirror->name, row.copy)) {
+            row.region = mirror->region;
+            text_copy(row.name, sizeof(row.name), mirror->name);
+            judge_mirror(search, &row, mirror);
+            return true;
+        }
+    }
+    return false;
 }
 
 static void find_mirror(const struct search *search, const struct ready_stream *origin)
@@ -289,12 +297,7 @@ static void find_mirror(const struct search *search, const struct ready_stream *
         return;
     }
     row.is_quiet = choose_quiet(search, origin, existing);
-    row.takes_window = takes_window(origin);
     row.stalled_ns = find_stall(origin, existing);
-    row.yields_to_copy = !row.is_begun && setup_wants_copy(facts, origin);
-    if (row.yields_to_copy) { /* the suffix is shorter than the mirror's */
-        (void)queue_copy_other_name(origin->name, "", row.copy);
-    }
     judge_mirror(search, &row, existing);
 }
 
@@ -315,7 +318,9 @@ bool setup_upgrades_find(const struct setup_facts *facts, const struct config_li
                               text_equal(origin->region, facts->standby);
             if (is_in_pair && setup_is_origin(origin) && !setup_is_own(origin->name) &&
                 (patterns->count == 0 || setup_is_listed(patterns, account, origin->name))) {
-                find_mirror(&search, origin);
+                if (!setup_wants_copy(facts, origin) || !find_queue_mirror(&search, origin)) {
+                    find_mirror(&search, origin);
+                }
                 find_tail(&search, origin);
             }
         }

@@ -10,11 +10,13 @@
 #include <stdio.h>
 #include <stdlib.h>
 
+#include "farshore/actions/job_copier.h"
 #include "farshore/actions/link_pace.h"
 #include "farshore/actions/mirror_link.h"
 #include "farshore/actions/move_store.h"
 #include "farshore/actions/queue_consumers.h"
 #include "farshore/actions/run_copy.h"
+#include "farshore/base/array.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
@@ -24,7 +26,9 @@
 #include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/queue_copy.h"
-#include "farshore/core/formats/queue_window.h"
+#include "farshore/core/formats/queue_mirror.h"
+#include "farshore/core/formats/tail_record.h"
+#include "farshore/core/plan/relocate.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/setup/setup_create.h"
@@ -34,15 +38,18 @@
 
 #define STEP "upgrade"
 #define BATCH_MOST 8
-#define ATTEMPTS_MOST 5 /* a deleted stream holds its name and its space for a moment */
+#define UNFED_NS (4 * NS_PER_S) /* an observer has found a new copy by then */
+#define ATTEMPTS_MOST 5         /* a deleted stream holds its name and its space for a moment */
 
 struct job {
     struct setup_upgrade *row;
     struct upgrade_reads reads;
     struct upgrade_step step;
-    struct wait wait;             /* since its last progress */
+    struct wait wait; /* since its last progress */
+    int64_t progress_ns;
     uint64_t copied;              /* the sum of the last sequences of its two streams */
     unsigned attempts;            /* of the same step */
+    struct job_copier *copier;    /* once this process feeds the queue's copy */
     char problem[ERR_TEXT_BYTES]; /* of the last attempt */
 };
 
@@ -99,16 +106,49 @@ static bool delete_stream(const struct upgrader *self, struct job *job, const ch
     return send_change(self, job, JS_SUBJECT(JS_STREAM_DELETE, name), NULL);
 }
 
+/* NULL for an absent value. */
+static const char *text_of(struct json_span value, struct strbuf *room)
+{
+    strbuf_reset(room);
+    strbuf_put_bytes(room, value.text, value.length);
+    return value.length > 0 ? room->text : NULL;
+}
+
+/* The copy is placed as the mirror is, and takes over what runs have recorded there. */
+static enum fs_status inherit(const struct stream_config *old, struct strbuf *config,
+                              struct err *err)
+{
+    static const char *const keys[] = {PLAN_HOME, TAIL_RECORD_KEY, RELOCATE_NOTE};
+    char replicas[NUMBER_TEXT_BYTES];
+    TEXT_BUF(value);
+    for (size_t i = 0; i < ARRAY_COUNT(keys); i++) {
+        AUTO(strbuf_destroy) struct strbuf before = *config;
+        strbuf_init(config, alloc_heap());
+        const struct edit note = {keys[i], text_of(json_member(old->metadata, keys[i]), &value)};
+        TRY(edit_metadata(before.text, before.length, &note, 1, config, err));
+    }
+    AUTO(strbuf_destroy) struct strbuf noted = *config;
+    strbuf_init(config, alloc_heap());
+    number_print_u64(replicas, old->num_replicas);
+    const struct edit edits[] = {{"placement", text_of(old->placement.raw, &value)},
+                                 {"num_replicas", replicas}};
+    TRY(strbuf_check(&value, err));
+    return edit_object(noted.text, noted.length, edits, ARRAY_COUNT(edits), config, err);
+}
+
 /* Where the account requires max_bytes, the copy and its pages each get half of the mirror's. */
 static enum fs_status put_queue_copy(const struct job *job, struct setup_mirror *copy,
                                      struct err *err)
 {
     const struct stream_config *old = &job->reads.now.mirror.config;
     struct json_span account = json_span_text(job->row->account->info);
+    TEXT_BUF(named);
     if (account_tier_of(account, wide_signed(old->num_replicas)).needs_max_bytes) {
         copy->max_bytes = wide_signed(old->max_bytes / 2);
     }
-    TRY(setup_mirror_config(copy->facts, copy->origin, &copy->config, err));
+    TRY(setup_mirror_config(copy->facts, copy->origin, &named, err));
+    TRY(queue_copy_put(json_span_buf(&named), copy->origin->name, copy->name, &copy->config, err));
+    TRY(inherit(old, &copy->config, err));
     return setup_complete_config(copy, &copy->config) ? ST_OK : err_no_memory(err);
 }
 
@@ -173,45 +213,6 @@ static void mark(const struct upgrader *self, struct job *job, struct json_span 
     }
 }
 
-/* A new tail mirror begins where the mirror ends, so it needs no copy. After a kill, setup creates it as
- * any that is missing. It waits for the mirror, which stays old while jobs may have been taken. */
-static void replace_tail(const struct upgrader *self, struct job *job,
-                         const struct stream_config *old)
-{
-    struct setup_upgrade *row = job->row;
-    char mirror[STREAM_NAME_BYTES + sizeof(MIRROR_SUFFIX)];
-    struct setup_mirror tail = {.facts = &self->creation->state->facts,
-                                .account = row->account,
-                                .origin = row->origin,
-                                .region = row->region,
-                                .tail_of = mirror,
-                                .max_bytes = wide_signed(old->max_bytes)};
-    struct err err = {0};
-    (void)snprintf(mirror, sizeof(mirror), "%s" MIRROR_SUFFIX, row->origin->name);
-    if (!queue_has_window(read_stream(self, row, mirror, &job->reads.copy).config.raw) ||
-        upgrade_is_in_run(&self->facts, row, job->problem)) {
-        setup_upgrade_skip(row, "its queue's mirror is not upgraded, or is in a run");
-        return;
-    }
-    text_copy(tail.name, sizeof(tail.name), row->name);
-    strbuf_init(&tail.config, alloc_heap());
-    strbuf_put_bytes(&tail.config, old->raw.text, old->raw.length); /* until it is derived anew */
-    if (!delete_stream(self, job, row->name, old->raw)) {
-        row->state = SETUP_MIRROR_UNKNOWN;
-        (void)snprintf(row->why, sizeof(row->why), "its delete was not confirmed: %.400s",
-                       job->problem);
-    } else if (setup_create_mirror(self->creation, &self->right, &tail, &err) != ST_OK ||
-               tail.state != SETUP_MIRROR_CREATED) {
-        row->state = SETUP_MIRROR_FAILED;
-        (void)snprintf(row->why, sizeof(row->why),
-                       "it is deleted; create it with --tail-mirrors: %.400s",
-                       err.status != ST_OK ? err.text : tail.why);
-    } else {
-        row->state = SETUP_MIRROR_CREATED;
-    }
-    strbuf_destroy(&tail.config);
-}
-
 /* Until a consumer is back, the old mirror takes its queue's jobs, and then has their only copy. */
 static bool may_have_taken_jobs(const struct upgrader *self, const struct job *job)
 {
@@ -224,8 +225,10 @@ static bool may_have_taken_jobs(const struct upgrader *self, const struct job *j
     ready_facts_begin(&texts, alloc_heap());
     queue.consumer_list = NULL;
     setup_query_consumers(api_in_account(self->creation->api, queue.account), &texts, &queue);
-    bool may_have =
-        queue.consumer_list == NULL || setup_mirror_obstacle(&self->facts, &queue) != NULL;
+    struct json_span config = json_span_text(queue.config);
+    bool may_have = queue.consumer_list == NULL ||
+                    (queue_has_workers(config, json_span_text(job->row->origin->consumer_list)) &&
+                     !queue_has_workers(config, json_span_text(queue.consumer_list)));
     for (struct json_list list = json_list(json_span_text(queue.consumer_list), "");
          json_list_object(&list);) {
         may_have = may_have || (!json_is_true(list.item, "config.sourcing") &&
@@ -240,10 +243,10 @@ static void delete_tail(const struct upgrader *self, struct job *job,
                         const struct stream_config *old)
 {
     struct setup_upgrade *row = job->row;
-    char mirror[STREAM_NAME_BYTES + sizeof(MIRROR_SUFFIX)];
-    (void)snprintf(mirror, sizeof(mirror), "%s" MIRROR_SUFFIX, row->origin->name);
-    (void)read_stream(self, row, mirror, &job->reads.copy);
-    if (job->reads.copy.code != JS_ERR_NO_STREAM ||
+    const struct setup_upgrade *before =
+        row > self->creation->state->upgrades.rows ? row - 1 : NULL;
+    if ((before != NULL && before->origin == row->origin &&
+         before->state != SETUP_MIRROR_CREATED) ||
         upgrade_is_in_run(&self->facts, row, job->problem) || may_have_taken_jobs(self, job)) {
         setup_upgrade_skip(row, "its queue still has a mirror, lacks a consumer, or is in a run");
     } else if (delete_stream(self, job, row->name, old->raw)) {
@@ -269,8 +272,6 @@ static void change_in_place(void *context, size_t index)
         text_copy(row->why, sizeof(row->why), "it has changed or does not respond");
     } else if (row->yields_to_copy) {
         delete_tail(self, job, &config);
-    } else if (row->takes_window) {
-        replace_tail(self, job, &config);
     } else {
         mark(self, job, config.raw);
     }
@@ -285,6 +286,25 @@ static void give_up(struct job *job, enum setup_mirror_state state, const char *
                    name_of_step(job), what);
 }
 
+/* The observer of 0.8.0, which still protects the queue's releases, feeds no copy. */
+static void feed_copy(const struct upgrader *self, struct job *job)
+{
+    const struct setup_upgrade *row = job->row;
+    struct err err = {0};
+    const struct copier_round round = {.api =
+                                           api_in_account(self->creation->api, row->account->key),
+                                       .permit = self->right.permit,
+                                       .queue = row->origin->name,
+                                       .queue_region = row->region,
+                                       .copy = row->copy,
+                                       .region = row->region,
+                                       .free_bytes = -1};
+    job->copier = job->copier != NULL ? job->copier : job_copier_open();
+    if (job->copier != NULL && job_copier_catch_up(job->copier, &round, &err) != ST_OK) {
+        text_copy(job->problem, sizeof(job->problem), err.text);
+    }
+}
+
 static void decide(void *context, size_t index)
 {
     struct upgrader *self = context;
@@ -292,12 +312,18 @@ static void decide(void *context, size_t index)
     if (!is_open(job)) {
         return;
     }
+    bool is_unfed = job->step.action == UPGRADE_WAIT && job->reads.now.copy.config.is_queue_copy &&
+                    clock_mono_ns() - job->progress_ns > UNFED_NS;
+    if (is_unfed || job->copier != NULL) {
+        feed_copy(self, job);
+    }
     const struct upgrade_step step = upgrade_query(self->creation->api, job->row, &job->reads);
     const struct upgrade_streams *now = &job->reads.now;
     uint64_t copied = (step.is_of_copy ? &now->copy : &now->mirror)->state.last_seq;
     bool is_new = step.action != job->step.action || step.is_of_copy != job->step.is_of_copy;
     if (is_new || copied > job->copied) {
         wait_restart(&job->wait);
+        job->progress_ns = clock_mono_ns();
     }
     job->attempts = is_new ? 0 : job->attempts;
     job->copied = copied;
@@ -307,7 +333,8 @@ static void decide(void *context, size_t index)
     } else if (step.action == UPGRADE_STOP) {
         setup_upgrade_skip(job->row, step.why);
     } else if (step.action == UPGRADE_WAIT && wait_is_over(&job->wait)) {
-        give_up(job, SETUP_MIRROR_UNKNOWN, step.why);
+        give_up(job, SETUP_MIRROR_UNKNOWN,
+                job->copier != NULL && job->problem[0] != '\0' ? job->problem : step.why);
     } else if (job->attempts >= ATTEMPTS_MOST) {
         char what[ERR_TEXT_BYTES];
         (void)snprintf(what, sizeof(what), "could not be %s: %.250s",
@@ -457,7 +484,9 @@ static void add_job(struct upgrader *self, struct setup_upgrade *row)
 static void end_jobs(struct upgrader *self)
 {
     while (self->count > 0) {
-        upgrade_reads_end(&self->jobs[--self->count].reads);
+        struct job *job = &self->jobs[--self->count];
+        upgrade_reads_end(&job->reads);
+        job_copier_close(job->copier);
     }
 }
 
@@ -501,16 +530,43 @@ static enum fs_status replace_all(struct upgrader *self, struct err *err)
     return status;
 }
 
-static enum fs_status change_rest(struct upgrader *self, struct err *err)
+static bool changes_in_place(const struct setup_upgrade *row)
+{
+    return row->state == SETUP_MIRROR_MISSING && !setup_upgrade_replaces(row);
+}
+
+static bool has_freed_queue(const struct setup_upgrade *row)
+{
+    return row->state == SETUP_MIRROR_CREATED && row->yields_to_copy && !row->is_tail &&
+           setup_is_work_queue(row->origin);
+}
+
+/* Otherwise a release in the next minutes would run those jobs again. */
+static void remove_finished(void *context, size_t index)
+{
+    struct upgrader *self = context;
+    struct setup_upgrade *row = self->jobs[index].row;
+    struct err err = {0};
+    if (queue_remove_finished(api_in_account(self->creation->api, row->account->key), &self->right,
+                              row->region, row->origin->name, &err) != ST_OK) {
+        (void)snprintf(row->why, sizeof(row->why),
+                       "its last finished jobs stay in the queue for three minutes: %.400s",
+                       err.text);
+    }
+}
+
+static enum fs_status work_on_rows(struct upgrader *self,
+                                   bool (*is_chosen)(const struct setup_upgrade *row),
+                                   void (*work)(void *context, size_t index), struct err *err)
 {
     const struct setup_upgrades *all = &self->creation->state->upgrades;
     enum fs_status status = ST_OK;
     for (size_t i = 0; status == ST_OK && i < all->count; i++) {
-        if (all->rows[i].state == SETUP_MIRROR_MISSING && !setup_upgrade_replaces(&all->rows[i])) {
+        if (is_chosen(&all->rows[i])) {
             add_job(self, &all->rows[i]);
         }
         if (self->count == BATCH_MOST || (self->count > 0 && i + 1 == all->count)) {
-            status = work_locked(self, change_in_place, err);
+            status = work_locked(self, work, err);
             end_jobs(self);
         }
     }
@@ -522,7 +578,8 @@ static enum fs_status query_and_upgrade(struct upgrader *self,
 {
     TRY(setup_query(creation->api, &self->facts, err));
     TRY(replace_all(self, err));
-    return change_rest(self, err);
+    TRY(work_on_rows(self, changes_in_place, change_in_place, err));
+    return work_on_rows(self, has_freed_queue, remove_finished, err);
 }
 
 static enum fs_status upgrade_all(struct upgrader *self, struct err *err)

@@ -11,7 +11,6 @@
 #include "farshore/core/formats/copy_compare.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/move_copy.h"
-#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"
@@ -20,8 +19,7 @@
 
 bool upgrade_is_current(const struct setup_upgrade *row, const struct stream_config *mirror)
 {
-    return !row->yields_to_copy && mirror->mirror.is_quiet == row->is_quiet &&
-           (!row->takes_window || queue_has_window(mirror->raw));
+    return !row->yields_to_copy && mirror->mirror.is_quiet == row->is_quiet;
 }
 
 /* ---- the decision ---- */
@@ -100,7 +98,7 @@ static struct upgrade_step replace(const struct setup_upgrade *row,
     return (struct upgrade_step){UPGRADE_DELETE, deletes_copy, NULL};
 }
 
-/* Only an observer advances the copy, so its progress also proves that the queue stays protected. */
+/* The copy advances only past the jobs that its pages have, which proves it. */
 static struct upgrade_step yield_to_copy(const struct setup_upgrade *row,
                                          const struct upgrade_streams *now)
 {
@@ -120,9 +118,7 @@ static struct upgrade_step yield_to_copy(const struct setup_upgrade *row,
         return (struct upgrade_step){UPGRADE_STOP, false, "another stream has its copy's name"};
     }
     if (copy->state.last_seq < row->origin->last_seq) {
-        return (struct upgrade_step){
-            UPGRADE_WAIT, true,
-            "gets no jobs; run \"farshore setup logins\", and install the observer again"};
+        return (struct upgrade_step){UPGRADE_WAIT, true, "has not caught up"};
     }
     return (struct upgrade_step){UPGRADE_DELETE, false, NULL};
 }

@@ -11,7 +11,7 @@
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/auto_mark.h"
-#include "farshore/core/formats/queue_window.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/formats/tail_mirror.h"
@@ -68,7 +68,6 @@ static void each_mirror_is_marked_and_protects_its_origin(void **state)
         assert_int_equal(life_state_of(&evidence), LIFE_PROTECTED);
         assert_true(auto_mark_is_set(mirror));
         assert_int_equal(quiet_mirror_is_or_was(mirror), text_equal(origins[i], "KV_PREFS"));
-        assert_int_equal(queue_has_window(mirror), text_equal(origins[i], "JOBS"));
     }
 }
 
@@ -98,12 +97,30 @@ static void the_marks_outlast_a_failover(void **state)
 static void the_queue_has_a_hold_and_a_window_for_each_copy(void **state)
 {
     (void)state;
-    const struct queue_feeds feeds = queue_feeds_of(read_fixture("queue-consumers.json"));
-    assert_true(feeds.has_hold);
-    assert_int_equal(feeds.count, 2);
-    assert_non_null(queue_feed_of(&feeds, "FARSHORE_TAIL_JOBS"));
-    assert_non_null(queue_feed_of(&feeds, "JOBS_MIRROR"));
-    assert_int_equal(queue_feed_of(&feeds, "JOBS_MIRROR")->jobs, 64);
+    char queue[STREAM_NAME_BYTES], window[STREAM_NAME_BYTES], name[STREAM_NAME_BYTES];
+    size_t own = 0, named = 0;
+    for (struct json_list rows = json_list(read_fixture("queue-consumers.json"), "");
+         json_list_object(&rows);) {
+        own += json_get_text(rows.item, "name", name, sizeof(name)) && queue_is_own_consumer(name)
+                   ? 1
+                   : 0;
+    }
+    assert_int_equal(own, 3);
+    struct json_span configs = read_fixture("mirrors.json");
+    for (size_t i = 0; i < ARRAY_COUNT(origins); i++) {
+        named +=
+            queue_read_window(config_of(configs, "", origins[i], "_MIRROR"), queue, window) ? 1 : 0;
+        named +=
+            queue_read_window(config_of(configs, "FARSHORE_TAIL_", origins[i], ""), queue, window)
+                ? 1
+                : 0;
+    }
+    assert_int_equal(named, 2);
+    TEXT_BUF(plain);
+    assert_int_equal(
+        queue_put_without_window(config_of(configs, "", "JOBS", "_MIRROR"), &plain, NULL), ST_OK);
+    assert_false(queue_read_window(json_span_buf(&plain), queue, window));
+    assert_true(json_is_text(json_span_buf(&plain), "mirror.name", "JOBS"));
 }
 
 static void the_samples_have_the_holes(void **state)

@@ -28,6 +28,7 @@ enum copier_state {
 
 struct job_copier *job_copier_open(void); /* NULL without memory */
 void job_copier_close(struct job_copier *copier);
+DEFINE_AUTO(job_copier_close, struct job_copier *)
 
 /*
  * Copy some new jobs, and remove the finished ones about once a second.
@@ -38,5 +39,14 @@ void job_copier_close(struct job_copier *copier);
  */
 enum fs_status job_copier_take_round(struct job_copier *copier, const struct copier_round *round,
                                      enum copier_state *out, struct err *err);
+
+/* Take rounds until the copy has caught up, for about a second at most. ST_FULL at its budget; else as above. */
+enum fs_status job_copier_catch_up(struct job_copier *copier, const struct copier_round *round,
+                                   struct err *err);
+
+/* Call it before a stream with this config is created. It does nothing unless that is a queue's copy. */
+enum fs_status job_copier_create_pages(struct api *api, const struct api_right *right,
+                                       const char *region, struct json_span config,
+                                       struct err *err);
 
 #endif

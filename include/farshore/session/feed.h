@@ -64,8 +64,7 @@ void session_add_feed(struct session *session, const struct session_feed *feed);
     FEED(state) \
     FEED(handover) \
     FEED(successors) \
-    FEED(writes) \
-    FEED(holds)
+    FEED(writes)
 /* clang-format on */
 
 #define FEED(name) extern const struct session_feed feed_##name;

@@ -24,4 +24,7 @@ void setup_direction_settle(struct setup_direction *direction);
 bool setup_is_in_failover(const struct setup_direction *direction,
                           const struct ready_stream *stream, char why[ERR_TEXT_BYTES]);
 
+/* Has a run begun to move the stream, and not finished? */
+bool setup_is_in_move(const struct setup_facts *facts, const struct ready_stream *stream);
+
 #endif

@@ -22,7 +22,6 @@ struct setup_upgrade {
     char name[STREAM_NAME_BYTES];
     char copy[STREAM_NAME_BYTES]; /* the move copy's name; "" if it needs none */
     bool is_quiet;                /* the kind that it should have */
-    bool takes_window;            /* likewise; see core/formats/queue_window.h */
     bool is_tail;
     bool yields_to_copy; /* it is deleted for good, and `copy` is the queue's copy */
     int64_t stalled_ns;  /* `created` of a mirror that has refused messages; 0: it has not */

@@ -16,6 +16,7 @@
 #include <string.h>
 
 #include "api_impl.h"
+#include "farshore/base/assert.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/thread.h"
@@ -165,6 +166,13 @@ enum fs_status bulk_open_writer(struct api *api, const char *region, uint64_t nu
                        err);
 }
 
+enum fs_status bulk_open_batch(struct api *api, const char *region, struct bulk **out,
+                               struct err *err)
+{
+    return open_stream(api, region, NULL,
+                       (struct nats_stream_options){.numbers = 1, .keeps_headers = true}, out, err);
+}
+
 void bulk_close(struct bulk *bulk)
 {
     if (bulk == NULL) {
@@ -270,6 +278,13 @@ enum fs_status bulk_acknowledge(struct bulk *bulk, const struct nats_event *part
     return publish(bulk, &message, NATS_UNNUMBERED, err);
 }
 
+enum fs_status bulk_send_ack(struct bulk *bulk, const char *subject, uint64_t number,
+                             struct err *err)
+{
+    FS_ASSERT(js_subject_after(subject, JS_ACK) != NULL);
+    return publish(bulk, &(struct nats_outgoing){.subject = subject}, number, err);
+}
+
 enum fs_status bulk_send(struct bulk *bulk, const struct api_right *right, const char *subject,
                          const char *bytes, size_t length, struct err *err)
 {
@@ -310,6 +325,16 @@ enum fs_status bulk_get(struct bulk *bulk, const char *stream, const char *subje
         .subject = JS_SUBJECT(JS_MSG_GET, stream), .body = body.text, .body_bytes = body.length};
     TRY(strbuf_check(&body, err));
     return publish(bulk, &message, number, err);
+}
+
+enum fs_status bulk_get_batch(struct bulk *bulk, const char *stream, uint64_t from, uint64_t count,
+                              uint64_t bytes, struct err *err)
+{
+    const struct nats_outgoing message = {
+        .subject = JS_SUBJECT(JS_DIRECT_GET, stream),
+        .body = JSON_BODY(JSON_UINT("seq", from), JSON_TEXT("next_by_subj", ">"),
+                          JSON_UINT("batch", count), JSON_UINT("max_bytes", bytes))};
+    return publish(bulk, &message, 0, err);
 }
 
 enum fs_status bulk_erase(struct bulk *bulk, const struct api_right *right,

@@ -36,6 +36,9 @@ enum fs_status bulk_open_large_reader(struct api *api, const char *region, struc
 /* Open a bulk for publishing, with up to `numbers` unacknowledged messages. */
 enum fs_status bulk_open_writer(struct api *api, const char *region, uint64_t numbers,
                                 struct bulk **out, struct err *err);
+/* The same for one request whose replies keep their headers. */
+enum fs_status bulk_open_batch(struct api *api, const char *region, struct bulk **out,
+                               struct err *err);
 
 /* How many writers, or threads with a reader of this one's size, there are now; at least 1. */
 size_t bulk_peers(const struct bulk *bulk);
@@ -64,6 +67,9 @@ enum fs_status bulk_take(struct bulk *bulk, int64_t wait_ns, struct nats_event *
 
 /* Acknowledge a part of a snapshot, or a consumer's message. */
 enum fs_status bulk_acknowledge(struct bulk *bulk, const struct nats_event *part, struct err *err);
+/* Send to this ack subject of a consumer. The reply arrives under `number`. */
+enum fs_status bulk_send_ack(struct bulk *bulk, const char *subject, uint64_t number,
+                             struct err *err);
 
 /*
  * Send one chunk of a restore that api_change() began. Replies arrive in the bulk.
@@ -88,6 +94,10 @@ enum fs_status bulk_pull_to(struct bulk *bulk, const char *stream, const char *c
  * from the stream's leader. Without a subject, only the message `from` will do. The reply arrives under `number`. */
 enum fs_status bulk_get(struct bulk *bulk, const char *stream, const char *subject, uint64_t from,
                         uint64_t number, struct err *err);
+
+/* Request the messages from the sequence `from` on by a direct get, until they are so many or exceed `bytes`. */
+enum fs_status bulk_get_batch(struct bulk *bulk, const char *stream, uint64_t from, uint64_t count,
+                              uint64_t bytes, struct err *err);
 
 /* Send one of many erasures that the run's plan lists. The reply arrives under `number`. */
 enum fs_status bulk_erase(struct bulk *bulk, const struct api_right *right,

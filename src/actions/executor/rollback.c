@@ -22,12 +22,11 @@
 #include "actions/client/api_impl.h"
 #include "actions/steps/promotion/step_snapshot.h"
 #include "executor.h"
-#include "farshore/actions/queue_consumers.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/queue_window.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/formats/stream_info.h"
 
 #define MIRROR_WAIT_NS (10 * NS_PER_S) /* the mirror's Raft group has to form first */
@@ -237,11 +236,10 @@ static void recreate_mirror(struct executor *exec, size_t fence, size_t stopped,
     }
     TEXT_BUF(body);
     enum fs_status status = plan_read_config(config, strlen(config), &body, &err);
-    if (status == ST_OK && queue_has_window(json_span_buf(&body))) {
+    if (status == ST_OK) {
         AUTO(strbuf_destroy) struct strbuf saved = body;
         strbuf_init(&body, alloc_heap());
-        status = queue_consumers_prepare(ctx.api, &ctx.right, deleted->region,
-                                         json_span_buf(&saved), &body, &err);
+        status = queue_put_without_window(json_span_buf(&saved), &body, &err);
     }
     text_copy(why, sizeof(why), status == ST_OK ? "no response" : err.text);
     enum mirror_slot slot =

@@ -398,10 +398,9 @@ enum mirror_start {
     MIRROR_COPIES_SINGLE, /* and until it has caught up */
 };
 
-/* Read the state of `expect`, how a new mirror of it must begin, and whether that gets a window
- * (core/formats/queue_window.h). takes_window may be NULL. */
-bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum mirror_start *start,
-                         bool *takes_window);
+/* Read the state of `expect`, and how a new mirror of it must begin. */
+bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state,
+                         enum mirror_start *start);
 /* Wait until the step's mirror has its first message, or has skipped to the end of `expect`. */
 void step_await_mirror_start(struct step_ctx *ctx, int64_t wait_ns);
 /* Before the step's mirror gets more replicas: if it answers direct gets, wait while it catches up.

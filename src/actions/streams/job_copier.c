@@ -11,10 +11,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "actions/streams/job_batch.h"
 #include "actions/streams/message_gets.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/duration.h"
 #include "farshore/core/formats/account_tier.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/util/json_lines.h"
 #include "farshore/core/util/wide.h"
 #include "job_copier_impl.h"
@@ -24,6 +26,8 @@ constexpr int64_t BUDGET_BYTES = 1 << 30; /* a failover holds the pages in memor
 constexpr int64_t LINE_BYTES = 128;       /* of a job's line, beside its bytes in base64 */
 constexpr size_t JOINED_BYTES = 8 << 10;  /* a smaller page gets the next jobs too */
 constexpr uint64_t WINDOW_LEAST = 16;
+constexpr uint64_t BACKLOG_JOBS = 256;
+constexpr int64_t BATCH_RETRY_NS = 60 * NS_PER_S;
 constexpr int64_t PRUNE_NS = NS_PER_S;
 constexpr int64_t PRUNE_SHARE = 4; /* the pause after a slow removal is so many times as long */
 constexpr int64_t BUDGET_NS = NS_PER_S;
@@ -307,12 +311,49 @@ static enum fs_status find_start(struct job_copier *copier, const struct stream_
     return message_gets_send(&gets, &(struct message_get){">", *out}, 1, err);
 }
 
-/* Copy the jobs among so many sequences. A get of a finished job counts as an API error, so those shrink the window. */
-static enum fs_status copy_jobs(struct job_copier *copier, uint64_t first, uint64_t count,
-                                int64_t spare_bytes, struct err *err)
+/* A get of a finished job counts as an API error, so those shrink the window. */
+static enum fs_status get_each(struct adding *adding, uint64_t first, uint64_t count,
+                               struct err *err)
 {
+    struct job_copier *copier = adding->copier;
     const struct copier_round *round = copier->round;
     struct message_get rows[MESSAGE_GETS_MOST];
+    for (uint64_t i = 0; i < count; i++) {
+        rows[i] = (struct message_get){.from = first + i};
+    }
+    const struct message_gets gets = {round->api, round->queue_region, round->queue, add_job,
+                                      adding};
+    TRY(message_gets_send(&gets, rows, count, err));
+    uint64_t window = 4 * adding->found < count ? copier->window / 2 : 2 * copier->window;
+    copier->window = (uint64_t)wide_clamp(wide_signed(window), WINDOW_LEAST, MESSAGE_GETS_MOST);
+    return ST_OK;
+}
+
+/* Append a backlog's next jobs, and return the last sequence that they cover; 0 if they must be got one by one. */
+static uint64_t get_batch(struct job_copier *copier, const struct stream_info *queue,
+                          uint64_t first, struct strbuf *out)
+{
+    const struct copier_round *round = copier->round;
+    const struct job_batch batch = {round->api, round->queue_region,   round->queue,
+                                    first,      queue->state.last_seq, READ_BYTES};
+    uint64_t last = 0;
+    if (!queue->config.allow_direct || batch.last - first < BACKLOG_JOBS ||
+        clock_mono_ns() < copier->batch_due_ns) {
+        return 0;
+    }
+    if (job_batch_get(&batch, out, &last, NULL) != ST_OK) {
+        copier->batch_due_ns = clock_mono_ns() + BATCH_RETRY_NS;
+        return 0;
+    }
+    copier->pruned = (struct stream_state){0}; /* a replica may still have finished jobs */
+    return last;
+}
+
+/* Copy the jobs among so many sequences, or those of one batch. */
+static enum fs_status copy_jobs(struct job_copier *copier, const struct stream_info *queue,
+                                uint64_t first, uint64_t count, int64_t spare_bytes,
+                                struct err *err)
+{
     AUTO(adding_end) struct adding adding = {.copier = copier,
                                              .spare_bytes = spare_bytes,
                                              .part_bytes = job_pages_part_bytes(&copier->pages),
@@ -320,17 +361,19 @@ static enum fs_status copy_jobs(struct job_copier *copier, uint64_t first, uint6
     strbuf_init(&adding.page, alloc_heap());
     strbuf_put_bytes(&adding.page, copier->newest.text, copier->newest.length);
     adding.key = adding.joins ? copier->held[copier->held_count - 1].id.key : 0;
-    for (uint64_t i = 0; i < count; i++) {
-        rows[i] = (struct message_get){.from = first + i};
+    TEXT_BUF(batch);
+    uint64_t last = get_batch(copier, queue, first, &batch);
+    for (struct json_lines lines = json_lines(json_span_buf(&batch));
+         last != 0 && json_lines_next(&lines);) {
+        TRY(add_job(&adding, 0, lines.item, err));
     }
-    const struct message_gets gets = {round->api, round->queue_region, round->queue, add_job,
-                                      &adding};
-    TRY(message_gets_send(&gets, rows, count, err));
+    if (last == 0) {
+        TRY(get_each(&adding, first, count, err));
+        last = first + count - 1;
+    }
     TRY(write_page(&adding, err));
     TRY(job_pages_settle(&copier->pages, err));
-    uint64_t window = 4 * adding.found < count ? copier->window / 2 : 2 * copier->window;
-    copier->window = (uint64_t)wide_clamp(wide_signed(window), WINDOW_LEAST, MESSAGE_GETS_MOST);
-    copier->cursor = (adding.refused_seq != 0 ? adding.refused_seq : first + count) - 1;
+    copier->cursor = adding.refused_seq != 0 ? adding.refused_seq - 1 : last;
     return ST_OK;
 }
 
@@ -353,7 +396,7 @@ static enum fs_status add_jobs(struct job_copier *copier, const struct stream_in
     count = wide_least(count, spare_bytes / each);
     copier->cursor = first - 1;
     if (count > 0) {
-        TRY(copy_jobs(copier, first, (uint64_t)count, spare_bytes, err));
+        TRY(copy_jobs(copier, queue, first, (uint64_t)count, spare_bytes, err));
     }
     *lacks_space = copier->cursor < first;
     return ST_OK;
@@ -428,4 +471,40 @@ enum fs_status job_copier_take_round(struct job_copier *copier, const struct cop
         forget_pages(copier);
     }
     return status;
+}
+
+enum fs_status job_copier_catch_up(struct job_copier *copier, const struct copier_round *round,
+                                   struct err *err)
+{
+    enum copier_state state = COPIER_BEHIND;
+    TRY(job_copier_take_round(copier, round, &state, err)); /* the first one reads all pages */
+    for (int64_t until_ns = clock_mono_ns() + NS_PER_S;
+         state == COPIER_BEHIND && clock_mono_ns() < until_ns;) {
+        TRY(job_copier_take_round(copier, round, &state, err));
+    }
+    return state == COPIER_NO_SPACE
+               ? err_set(err, ST_FULL, "its pages have used their share of the free space")
+               : ST_OK;
+}
+
+/* The pages of an earlier copy of that name stay, and the first round empties them. */
+enum fs_status job_copier_create_pages(struct api *api, const struct api_right *right,
+                                       const char *region, struct json_span config, struct err *err)
+{
+    char name[STREAM_NAME_BYTES] = "";
+    API_REPLY(reply);
+    TEXT_BUF(pages);
+    if (!stream_config_of(config).is_queue_copy) {
+        return ST_OK;
+    }
+    TRY(queue_copy_put_pages(config, &pages, err));
+    (void)json_get_text(json_span_buf(&pages), "name", name, sizeof(name));
+    const struct api_request request = {
+        .region = region, .subject = JS_SUBJECT(JS_STREAM_CREATE, name), .body = pages.text};
+    TRY(api_change(api, right, &request, &reply, err));
+    if (reply.outcome == OUTCOME_OK || reply.code == JS_ERR_NAME_IN_USE) {
+        return ST_OK;
+    }
+    return err_set(err, reply.outcome == OUTCOME_REFUSED ? ST_REFUSED : ST_TIMEOUT,
+                   "cannot create %.200s: %.250s", name, reply.text);
 }

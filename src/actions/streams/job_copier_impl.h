@@ -30,7 +30,7 @@ struct job_copier {
     uint64_t probed;         /* see probe_jobs() */
     struct stream_state seen,
         pruned; /* the queue at the last round, and when nothing was left to remove */
-    int64_t prune_due_ns, budget_due_ns;
+    int64_t prune_due_ns, budget_due_ns, batch_due_ns;
     int64_t account_free_bytes; /* for one replica; -1 without a limit */
 };
 

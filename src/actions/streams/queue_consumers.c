@@ -1,40 +1,36 @@
 /*
  * queue_consumers.c - see queue_consumers.h.
  *
- * Rules: a new copy never continues an old window, which has passed the jobs that are still waiting.
- *        An existing hold stays where it is, because the observer may have armed it.
- * See:   tests/integration/keep_names/queue_hold.py
+ * Facts: at an acknowledgement of any consumer, even of a job that it never got, the servers remove that job unless
+ *        another consumer needs it. A `sourcing` consumer may overlap with a work queue's others.
+ * See:   tests/integration/keep_names/queue_copy.py
  */
 #include "farshore/actions/queue_consumers.h"
 
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
+#include "actions/client/bulk.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/queue_copy.h"
-#include "farshore/core/formats/queue_hold.h"
-#include "farshore/core/formats/queue_window.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
+
+#define SWEEPER QUEUE_WINDOW_PREFIX "SWEEP"
+
+constexpr uint64_t SWEPT_JOBS = 4096; /* a mirror that keeps up is less far behind */
 
 struct queue_ctx {
     struct api *api;
     const struct api_right *right;
     const char *region;
-    char queue[STREAM_NAME_BYTES], copy[STREAM_NAME_BYTES], window[QUEUE_WINDOW_NAME_BYTES];
+    char queue[STREAM_NAME_BYTES], window[STREAM_NAME_BYTES];
     bool has_window, has_other_window, has_hold; /* as list_own() has found them */
-    struct api_reply info;                       /* of the queue */
     struct err *err;
 };
-
-static struct queue_ctx begin(struct api *api, const struct api_right *right, const char *region,
-                              struct json_span config, struct err *err)
-{
-    struct queue_ctx ctx = {.api = api, .right = right, .region = region, .err = err};
-    (void)queue_window_origin(config, ctx.queue, sizeof(ctx.queue));
-    (void)json_get_text(config, "name", ctx.copy, sizeof(ctx.copy));
-    queue_window_name(ctx.copy, ctx.window);
-    return ctx;
-}
 
 static enum fs_status fail(const struct queue_ctx *ctx, const struct api_reply *reply,
                            const char *what)
@@ -98,117 +94,83 @@ static enum fs_status change(struct queue_ctx *ctx, const char *prefix, const ch
     return !is_done ? fail(ctx, &reply, what) : ST_OK;
 }
 
-static enum fs_status delete_window(struct queue_ctx *ctx)
+enum fs_status queue_consumers_remove(struct api *api, const struct api_right *right,
+                                      const char *region, struct json_span config, struct err *err)
 {
-    return ctx->has_window
-               ? change(ctx, JS_CONSUMER_DELETE, ctx->window, NULL, "delete its mirror's consumer")
+    struct queue_ctx ctx = {.api = api, .right = right, .region = region, .err = err};
+    if (!queue_read_window(config, ctx.queue, ctx.window)) {
+        return ST_OK;
+    }
+    TRY(list_own(&ctx));
+    if (ctx.has_window) {
+        TRY(change(&ctx, JS_CONSUMER_DELETE, ctx.window, NULL, "delete its mirror's consumer"));
+    }
+    return ctx.has_hold && !ctx.has_other_window
+               ? change(&ctx, JS_CONSUMER_DELETE, QUEUE_HOLD, NULL, "delete " QUEUE_HOLD)
                : ST_OK;
 }
 
-/* The window comes first, so that it keeps the jobs that are finished before the hold is parked. */
-static enum fs_status create(struct queue_ctx *ctx, bool needs_hold, int64_t jobs)
+/* ---- finished jobs ---- */
+
+/* The sequences in which no job waits, so that even a release in this moment loses none. */
+static enum fs_status find_finished(struct queue_ctx *ctx, uint64_t *first, uint64_t *last)
 {
-    TEXT_BUF(window);
-    TEXT_BUF(hold);
-    queue_put_window_request(ctx->queue, ctx->copy, jobs, &window);
-    queue_put_hold_request(ctx->queue, &hold);
-    if (window.has_failed || hold.has_failed) {
-        return err_no_memory(ctx->err);
+    API_REPLY(stream);
+    API_REPLY(list);
+    TRY(query(ctx, JS_STREAM_INFO, NULL, &stream));
+    TRY(query(ctx, JS_CONSUMER_LIST, NULL, &list));
+    const struct stream_info queue = stream_info_of(json_span_buf(&stream.body));
+    struct json_span consumers = json_get(json_span_buf(&list.body), "consumers");
+    uint64_t listed = 0, floor = queue.state.last_seq;
+    for (struct json_list rows = json_list(consumers, ""); json_list_object(&rows); listed++) {
+        uint64_t own = json_u64(rows.item, "ack_floor.stream_seq");
+        bool is_busy =
+            json_u64(rows.item, "num_pending") > 0 || json_u64(rows.item, "num_ack_pending") > 0;
+        floor = is_busy && own < floor ? own : floor;
     }
-    TRY(change(ctx, JS_DURABLE_CREATE, ctx->window, window.text, "create its mirror's consumer"));
-    if (needs_hold && !ctx->has_hold) {
-        const char *parked = JSON_BODY(JSON_UINT("seq", queue_hold_seq((struct hold_position){0})));
-        TRY(change(ctx, JS_DURABLE_CREATE, QUEUE_HOLD, hold.text, "create " QUEUE_HOLD));
-        TRY(change(ctx, JS_CONSUMER_RESET, QUEUE_HOLD, parked, "reset " QUEUE_HOLD));
+    bool is_known = listed == queue.consumer_count && queue.state.messages > 0 &&
+                    queue_has_workers(queue.config.raw, consumers);
+    *last = is_known ? floor : 0;
+    *first = (uint64_t)wide_later(wide_signed(queue.state.first_seq),
+                                  wide_minus(wide_signed(floor), SWEPT_JOBS) + 1);
+    return ST_OK;
+}
+
+static enum fs_status acknowledge(const struct queue_ctx *ctx, uint64_t first, uint64_t last)
+{
+    char subject[2 * STREAM_NAME_BYTES];
+    AUTO(bulk_close_at) struct bulk *bulk = NULL;
+    TRY(bulk_open_writer(ctx->api, ctx->region, last - first + 1, &bulk, ctx->err));
+    for (uint64_t seq = first; seq <= last; seq++) {
+        (void)snprintf(subject, sizeof(subject), JS_ACK "%s." SWEEPER ".1.%" PRIu64 ".1.0.0",
+                       ctx->queue, seq);
+        TRY(bulk_send_ack(bulk, subject, seq - first, ctx->err));
+    }
+    for (uint64_t seq = first; seq <= last; seq++) {
+        AUTO_FREE struct nats_event *reply = NULL;
+        TRY(bulk_take(bulk, 5 * NS_PER_S, &reply, ctx->err));
     }
     return ST_OK;
 }
 
-static enum fs_status replace_window(struct json_span config, struct strbuf *out,
-                                     struct queue_ctx *ctx, const struct stream_info *info,
-                                     const struct queue_flow *flow, struct err *err)
+enum fs_status queue_remove_finished(struct api *api, const struct api_right *right,
+                                     const char *region, const char *queue, struct err *err)
 {
-    TRY(queue_put_window(config, out, err));
-    TRY(list_own(ctx));
-    TRY(delete_window(ctx));
-    return create(ctx, info->config.is_queue, queue_window_for(&info->config, *flow));
-}
-
-/* The pages of an earlier copy of that name stay, and the observer empties them. */
-static enum fs_status create_pages(struct api *api, const struct api_right *right,
-                                   const char *region, struct json_span config, struct err *err)
-{
-    char name[STREAM_NAME_BYTES] = "";
-    API_REPLY(reply);
-    TEXT_BUF(pages);
-    TRY(queue_copy_put_pages(config, &pages, err));
-    (void)json_get_text(json_span_buf(&pages), "name", name, sizeof(name));
-    const struct api_request request = {
-        .region = region, .subject = JS_SUBJECT(JS_STREAM_CREATE, name), .body = pages.text};
-    TRY(api_change(api, right, &request, &reply, err));
-    if (reply.outcome == OUTCOME_OK || reply.code == JS_ERR_NAME_IN_USE) {
+    struct queue_ctx ctx = {.api = api, .right = right, .region = region, .err = err};
+    uint64_t first = 0, last = 0;
+    text_copy(ctx.queue, sizeof(ctx.queue), queue);
+    TRY(find_finished(&ctx, &first, &last));
+    if (last < first) {
         return ST_OK;
     }
-    return err_set(err, reply.outcome == OUTCOME_REFUSED ? ST_REFUSED : ST_TIMEOUT,
-                   "cannot create %.200s: %.250s", name, reply.text);
-}
-
-enum fs_status queue_consumers_prepare(struct api *api, const struct api_right *right,
-                                       const char *region, struct json_span config,
-                                       struct strbuf *out, struct err *err)
-{
-    if (stream_config_of(config).is_queue_copy) {
-        strbuf_put_bytes(out, config.text, config.length);
-        return create_pages(api, right, region, config, err);
-    }
-    struct queue_ctx ctx = begin(api, right, region, config, err);
-    size_t start = out->length;
-    enum fs_status status = query(&ctx, JS_STREAM_INFO, NULL, &ctx.info);
-    const struct stream_info info = stream_info_of(json_span_buf(&ctx.info.body));
-    if (status == ST_OK && queue_takes_window(&info.config)) {
-        const struct queue_flow flow =
-            queue_flow_of_queue(&info.config, info.state.last_seq, info.created_ns, info.last_ns);
-        status = replace_window(config, out, &ctx, &info, &flow, err);
-        if (status == ST_REFUSED && out->length > start) {
-            (void)queue_consumers_remove(api, right, region, json_span_text(out->text + start),
-                                         NULL);
-        }
-    } else if (status == ST_OK) {
-        strbuf_put_bytes(out, config.text, config.length);
-    }
-    api_reply_end(&ctx.info);
-    TRY(status);
-    return strbuf_check(out, err);
-}
-
-static enum fs_status repair_window(int64_t jobs, struct queue_ctx *ctx)
-{
-    TRY(query(ctx, JS_STREAM_INFO, NULL, &ctx->info));
-    bool is_queue = stream_info_of(json_span_buf(&ctx->info.body)).config.is_queue;
-    TRY(list_own(ctx));
-    return create(ctx, is_queue, jobs);
-}
-
-enum fs_status queue_consumers_repair(struct api *api, const struct api_right *right,
-                                      const char *region, struct json_span config, int64_t jobs,
-                                      struct err *err)
-{
-    struct queue_ctx ctx = begin(api, right, region, config, err);
-    enum fs_status status = repair_window(jobs, &ctx);
-    api_reply_end(&ctx.info);
-    return status;
-}
-
-enum fs_status queue_consumers_remove(struct api *api, const struct api_right *right,
-                                      const char *region, struct json_span config, struct err *err)
-{
-    if (!queue_has_window(config)) {
-        return ST_OK;
-    }
-    struct queue_ctx ctx = begin(api, right, region, config, err);
-    TRY(list_own(&ctx));
-    TRY(delete_window(&ctx));
-    return ctx.has_hold && !ctx.has_other_window
-               ? change(&ctx, JS_CONSUMER_DELETE, QUEUE_HOLD, NULL, "delete " QUEUE_HOLD)
-               : ST_OK;
+    /* It needs no job, and expires if this process is killed. */
+    const char *sweeper = JSON_BODY(
+        JSON_TEXT("stream_name", queue),
+        JSON_NESTED("config", JSON_TEXT("durable_name", SWEEPER),
+                    JSON_TEXT("deliver_policy", "new"), JSON_TEXT("filter_subject", "_" SWEEPER),
+                    JSON_TEXT("ack_policy", "explicit"),
+                    JSON_INT("inactive_threshold", 10 * NS_PER_S), JSON_BOOL("sourcing", true)));
+    TRY(change(&ctx, JS_DURABLE_CREATE, SWEEPER, sweeper, "create " SWEEPER));
+    TRY(acknowledge(&ctx, first, last));
+    return change(&ctx, JS_CONSUMER_DELETE, SWEEPER, NULL, "delete " SWEEPER);
 }

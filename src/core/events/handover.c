@@ -187,8 +187,6 @@ static void add_taken_jobs(const struct model *model, const struct stream_row *r
         out->taken_at_ns = row->taken.at_ns;
         out->taken_after_seq = row->taken.after_seq;
         out->taken_floors = row->taken.floors;
-    } else {
-        out->taken_floors = taken_jobs_baseline(row);
     }
 }
 

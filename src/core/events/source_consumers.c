@@ -21,7 +21,7 @@
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/jsz.h"
 #include "farshore/core/formats/pair_notes.h"
-#include "farshore/core/formats/queue_hold.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/util/wide.h"
 #include "source.h"
 #include "stream_identity.h"
@@ -123,8 +123,7 @@ static void apply_consumer(struct model *model, const struct event *any)
         applications_note_mirror_reader(model, &model->streams[stream], event->consumer);
         return;
     }
-    if (text_equal(event->consumer, QUEUE_HOLD)) {
-        taken_jobs_note_hold(model, &model->streams[stream], event->ack_seq, event->created_ns);
+    if (text_equal(event->consumer, QUEUE_HOLD)) { /* in a recording of 0.8.0 */
         return;
     }
     uint32_t consumer = consumer_take(model, stream, event->consumer);

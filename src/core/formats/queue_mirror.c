@@ -10,12 +10,16 @@
  */
 #include "farshore/core/formats/queue_mirror.h"
 
+#include <string.h>
+
 #include "core/util/versions.h"
+#include "farshore/base/duration.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/permission.h"
-#include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
-#include "farshore/core/util/stream_ref.h"
+#include "farshore/core/util/edit.h"
+#include "farshore/core/util/small_json.h"
+#include "farshore/core/util/wide.h"
 
 static bool is_of_workers(struct json_span config)
 {
@@ -154,4 +158,59 @@ bool queue_find_uncovered(struct json_span config,
     }
     text_copy(out, QUEUE_SUBJECT_BYTES, ">");
     return json_type(queue.sources, "") == JSON_ARRAY && !is_covered(context, NULL);
+}
+
+bool queue_accepts_mirror(const struct stream_config *queue)
+{
+    return json_is_text(json_member(queue->metadata, QUEUE_MIRROR_KEY), "", "always");
+}
+
+static bool is_below(uint64_t limit, int64_t needed)
+{
+    return limit > 0 && wide_signed(limit) < needed;
+}
+
+bool queue_is_too_small(const struct stream_config *queue, uint64_t last_seq, int64_t used_ns,
+                        int64_t job_bytes)
+{
+    constexpr int64_t DAY_NS = 86400 * NS_PER_S;
+    constexpr int64_t JOBS_LEAST = 1000; /* a mirror acknowledges so many at a time */
+    constexpr int64_t JOB_BYTES_LEAST = 1024;
+    int64_t kept_ns = is_below(queue->max_age_ns, DAY_NS) ? (int64_t)queue->max_age_ns : DAY_NS;
+    int64_t jobs = wide_minus(wide_signed(last_seq), wide_count(wide_signed(queue->first_seq) - 1));
+    /* A burst is not a rate. */
+    jobs = wide_later(wide_scale(jobs, kept_ns, wide_later(used_ns, NS_PER_MINUTE)), JOBS_LEAST);
+    int64_t bytes = wide_scale(jobs, wide_later(job_bytes, JOB_BYTES_LEAST), 1);
+    /* With one job for each subject, a new one replaces the last, with or without a mirror. */
+    bool crowds_subject =
+        queue->max_msgs_per_subject > 1 && is_below(queue->max_msgs_per_subject, jobs);
+    return queue->is_queue && !queue_accepts_mirror(queue) &&
+           (is_below(queue->max_msgs, jobs) || is_below(queue->max_bytes, bytes) || crowds_subject);
+}
+
+/* ---- what releases up to 0.8.0 have left on a mirrored queue ---- */
+
+bool queue_is_own_consumer(const char *name)
+{
+    return text_equal(name, QUEUE_HOLD) ||
+           strncmp(name, QUEUE_WINDOW_PREFIX, strlen(QUEUE_WINDOW_PREFIX)) == 0;
+}
+
+bool queue_read_window(struct json_span config, char queue[STREAM_NAME_BYTES],
+                       char window[STREAM_NAME_BYTES])
+{
+    struct json_list sources = json_list(config, "sources");
+    struct json_span link = json_list_object(&sources) ? sources.item : json_get(config, "mirror");
+    return json_get_text(link, "name", queue, STREAM_NAME_BYTES) &&
+           json_get_text(link, "consumer.name", window, STREAM_NAME_BYTES) &&
+           queue_is_own_consumer(window);
+}
+
+enum fs_status queue_put_without_window(struct json_span config, struct strbuf *out,
+                                        struct err *err)
+{
+    char queue[STREAM_NAME_BYTES] = "", window[STREAM_NAME_BYTES];
+    bool has_window = queue_read_window(config, queue, window);
+    const struct edit edit = {"mirror", JSON_BODY(JSON_TEXT("name", queue))};
+    return edit_object(config.text, config.length, &edit, has_window ? 1 : 0, out, err);
 }

@@ -52,10 +52,6 @@
 /* The subjects of queue_consumers.h, on the origin of a copy. */
 #define UNFEEDS(queue)                                                                             \
     CONSUMER(SOMETIMES, "NAMES." queue), CONSUMER(SOMETIMES, "DELETE." queue ".*")
-#define FEEDS(queue)                                                                               \
-    UNFEEDS(queue), STREAM(SOMETIMES, "INFO." queue),                                              \
-        CONSUMER(SOMETIMES, "DURABLE.CREATE." queue ".*"),                                         \
-        CONSUMER(SOMETIMES, "RESET." queue ".*")
 /* What unfed_copy.h sends, beside its reads. */
 #define FILLS APP(SOMETIMES, PAGES_SUBJECT "{copy}.>"), STREAM(SOMETIMES, "PURGE.{copy}")
 /* step_create_mirror(), and mirror_link_restore() once the mirror has its replicas. */
@@ -95,8 +91,7 @@ DECLARE(snapshot,
         .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
 DECLARE(delete,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "DELETE.{stream}"),
-             PROVES(REQUIRED), FETCHES("{stream}"), STREAM(SOMETIMES, "CREATE.{stream}"),
-             FEEDS("{origin}")),
+             PROVES(REQUIRED), FETCHES("{stream}"), STREAM(SOMETIMES, "CREATE.{stream}")),
         .deletes_stream = true, .failover = MIRROR, .reclaim = ORIGIN, .recipe = RECIPE_RESTORE);
 DECLARE(restore,
         LIST(STREAM(REQUIRED, "INFO.{stream}"), STREAM(REQUIRED, "RESTORE.{stream}"),
@@ -195,10 +190,10 @@ DECLARE(trial,
              STREAM(SOMETIMES, "UPDATE.{expect}")),
         .reclaim = ORIGIN);
 DECLARE(clone,
-        LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), FETCHES("{expect}"),
-             FEEDS("{expect}"), FILLS, STREAM(SOMETIMES, "DELETE.{stream}"),
-             STREAM(SOMETIMES, "RESTORE.{stream}"), APP(SOMETIMES, JS_RESTORE_CHUNK "{stream}.*"),
-             LISTS(SOMETIMES, "{stream}"), JSZ(SOMETIMES)),
+        LIST(CREATES_MIRROR, CONSUMER(SOMETIMES, "INFO.{expect}.*"), FETCHES("{expect}"), FILLS,
+             STREAM(SOMETIMES, "DELETE.{stream}"), STREAM(SOMETIMES, "RESTORE.{stream}"),
+             APP(SOMETIMES, JS_RESTORE_CHUNK "{stream}.*"), LISTS(SOMETIMES, "{stream}"),
+             JSZ(SOMETIMES)),
         .reclaim = ORIGIN);
 DECLARE(prune, LIST(READS_BOTH, FETCHES("{stream}"), STREAM(SOMETIMES, "PURGE.{stream}")));
 DECLARE(apply_holes,
@@ -307,7 +302,7 @@ DECLARE(move, LIST(STREAM(SOMETIMES, "LEADER.STEPDOWN.{stream}"), UPDATES,
                    APP(SOMETIMES, JS_ACCOUNT_INFO), JSZ(SOMETIMES), CANCELS(SOMETIMES)));
 DECLARE(renew_tail,
         LIST(READS_BOTH, STREAM(REQUIRED, "CREATE.{stream}"), STREAM(REQUIRED, "DELETE.{stream}"),
-             FEEDS("{origin}"), STREAM(SOMETIMES, "MSG.GET.{stream}"),
+             UNFEEDS("{origin}"), STREAM(SOMETIMES, "MSG.GET.{stream}"),
              STREAM(SOMETIMES, "MSG.GET.{origin}")),
         .any = TAIL);
 DECLARE(end_copy, LIST(READS_BOTH, STREAM(REQUIRED, "DELETE.{stream}"),

@@ -13,7 +13,7 @@
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/mqtt.h"
-#include "farshore/core/formats/queue_hold.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/formats/setting_rules.h"
 
 #define VALUE_BYTES 64

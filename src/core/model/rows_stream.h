@@ -136,8 +136,8 @@ struct taken_jobs {
     uint64_t after_seq;  /* workers had finished the jobs up to this one; 0 unknown */
     char *floors;        /* raw: see core/formats/queue_floors.h; NULL unknown */
     bool is_suspect;     /* the last sweep found an uncovered subject */
-    uint64_t hold_floor; /* see core/formats/queue_hold.h */
-    int64_t hold_at_ns;  /* UTC: when the hold was last reported; 0 never */
+    uint64_t hold_floor; /* only the snapshots of 0.8.0 set these two */
+    int64_t hold_at_ns;
 };
 
 /* A row whose name is NULL is free. */

@@ -6,12 +6,14 @@
 #include "core/health/mirrors/origin_break.h"
 #include "core/health/mirrors/taken_jobs.h"
 #include "core/model/model_impl.h"
+#include "core/util/versions.h"
 #include "farshore/base/hash.h"
 #include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/wide.h"
 #include "farshore/core/views/view.h"
+#include "farshore/core/views/view_topology.h"
 
 void view_copies(const struct model *model, struct copies_view *out)
 {
@@ -63,8 +65,10 @@ static bool may_be_erased(const struct model *model, const struct mirror_row *ro
         return false;
     }
     /* Jobs that a mirror has taken look finished, and no other stream has them. */
-    if (taken_jobs_holder(model, &model->streams[row->origin]) != NULL ||
-        taken_jobs_is_undecided(model, &model->streams[row->origin])) {
+    const struct stream_row *origin = &model->streams[row->origin];
+    bool can_have_copy = origin->traits.drops_consumed && !model_is_across_domains(model) &&
+                         versions_all_from(model, ROW_NONE, 2, 15, 0) == TRI_YES;
+    if (can_have_copy || origin->taken.is_suspect || taken_jobs_holder(model, origin) != NULL) {
         return false;
     }
     enum origin_break broken = origin_break_of(model, row);

@@ -24,7 +24,7 @@
 #include "farshore/core/formats/meta_members.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/promoted.h"
-#include "farshore/core/formats/queue_hold.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/formats/replaced.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/health/view_coverage.h"
@@ -402,27 +402,6 @@ static void put_readers(const struct jsz *jsz, const struct evt_readers *readers
     }
 }
 
-/* Every replica reports it, and first, so that the model knows its position when it finds a new worker. */
-static void put_hold(const struct jsz *jsz, const struct jsz_stream *stream)
-{
-    if (!json_is_text(stream->config, "retention", "workqueue")) {
-        return;
-    }
-    for (struct json_list rows = json_list(stream->consumers, ""); json_list_object(&rows);) {
-        if (json_is_text(rows.item, "name", QUEUE_HOLD)) {
-            struct evt_consumer hold = {.server = jsz->server,
-                                        .cluster = jsz->cluster,
-                                        .account = jsz->account,
-                                        .account_key = jsz->account_key,
-                                        .stream = stream->name,
-                                        .consumer = QUEUE_HOLD,
-                                        .ack_seq = json_u64(rows.item, "ack_floor.stream_seq")};
-            (void)json_get_time(rows.item, "created", &hold.created_ns);
-            decode_put(jsz->decode, &(struct event){.type = EVT_CONSUMER, .u.consumer = hold});
-        }
-    }
-}
-
 static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream)
 {
     struct json_reader in = json_reader(stream->consumers);
@@ -435,7 +414,6 @@ static void put_consumers(const struct jsz *jsz, const struct jsz_stream *stream
                                   .stream = stream->name};
     struct evt_readers ephemeral = ordered;
     ephemeral.are_ephemeral = true;
-    put_hold(jsz, stream);
     for (bool is_array = json_enter_array(&in); is_array && json_has_element(&in);) {
         if (!jsz_read_consumer(&in, &consumer)) {
             continue;

@@ -19,7 +19,7 @@
 #include "farshore/core/formats/overrides.h"
 #include "farshore/core/formats/own_names.h"
 #include "farshore/core/formats/permission.h"
-#include "farshore/core/formats/queue_hold.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/tail_mirror.h"

@@ -190,6 +190,8 @@ static enum fs_status choose_layout(const struct lab_options *options, struct up
     up->layout.has_quiet_mirrors =
         !layout_has_domains(&up->layout) &&
         server_compare_versions(up->version, SHARE_MIRROR_VERSION ".0") >= 0;
+    up->layout.copies_queue =
+        !layout_has_domains(&up->layout) && server_compare_versions(up->version, "2.15.0") >= 0;
     if (up->layout.is_before_2_10 && up->layout.keeps_names) {
         if (layout_has_domains(&up->layout)) {
             return err_set(err, ST_UNSUPPORTED,

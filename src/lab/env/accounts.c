@@ -10,6 +10,7 @@
 
 #include "farshore/base/array.h"
 #include "farshore/core/formats/js_api.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/watcher_report.h"
 #include "farshore/core/formats/write_probe_header.h"
 #include "farshore/core/plan/pull_log.h"
@@ -87,7 +88,7 @@ static const struct lab_user gate_user = {
     .subscribe = {"_INBOX.>", WATCHER_SUBJECTS},
 };
 
-/* What the observer needs in the account that has farshore's buckets. */
+/* What the observer needs in the account that has farshore's buckets and the work queue. */
 static const char *const bucket_subjects[] = {
     "$KV.FARSHORE_STATE.>",
     JS_MSG_GET "KV_FARSHORE_STATE",
@@ -99,6 +100,13 @@ static const char *const bucket_subjects[] = {
     JS_DIRECT_GET "KV_FARSHORE_LOCK.>",
     JS_FLOW_CONTROL "KV_FARSHORE_STATE.>",
     JS_ACK "KV_FARSHORE_STATE.>",
+    JS_MSG_GET "JOBS",
+    JS_DIRECT_GET "JOBS",
+    JS_STREAM_PURGE "JOBS" COPY_SUFFIX,
+    JS_STREAM_PURGE "JOBS" COPY_OTHER_SUFFIX,
+    JS_MSG_GET PAGES_PREFIX "JOBS" COPY_SUFFIX,
+    JS_MSG_GET PAGES_PREFIX "JOBS" COPY_OTHER_SUFFIX,
+    PAGES_SUBJECT ">",
 };
 #define BUCKET_SUBJECTS ARRAY_COUNT(bucket_subjects)
 static_assert(LAB_ORIGINS_MAX + 6 + BUCKET_SUBJECTS < LAB_SUBJECTS_MAX, "room for the NULL");

@@ -18,7 +18,7 @@
 #define LAB_ORIGINS_MAX 2
 #define LAB_DURABLES_MAX 3
 #define LAB_USERS_MAX (3 + 3 * LAB_ACCOUNTS_MAX)
-#define LAB_SUBJECTS_MAX 20
+#define LAB_SUBJECTS_MAX 27
 
 /* The JetStream domains differ from the regions' names, so that a confusion of the two fails. */
 #define LAB_PRIMARY_DOMAIN "east"

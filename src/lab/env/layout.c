@@ -294,6 +294,7 @@ static const struct {
              {"gate", offsetof(struct lab_layout, has_gate)},
              {"watchers", offsetof(struct lab_layout, has_watchers)},
              {"quiet_mirrors", offsetof(struct lab_layout, has_quiet_mirrors)},
+             {"queue_copy", offsetof(struct lab_layout, copies_queue)},
              {"no_tails", offsetof(struct lab_layout, has_no_tails)}};
 
 enum fs_status layout_save(const struct lab_layout *layout, struct err *err)

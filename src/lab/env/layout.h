@@ -106,6 +106,7 @@ struct lab_layout {
     bool has_operator; /* operator mode; else passwords */
     bool has_tls;
     bool is_before_2_10;     /* of nats_server; only `lab up` knows it */
+    bool copies_queue;       /* the observer does, and the work queue has no mirror */
     bool has_quiet_mirrors;  /* they answer no gets, and their accounts have the import for that */
     bool keeps_names;        /* applications bind by name, and failovers keep the names */
     bool has_single_replica; /* the streams of control/orders.h */

@@ -19,9 +19,7 @@
 
 #include <nats/nats.h>
 
-#include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/queue_hold.h"
-#include "farshore/core/formats/queue_window.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "provision_api.h"
 #include "worker_link.h"
@@ -162,46 +160,14 @@ static enum fs_status create_followers(natsConnection *nc, const struct lab_prov
     return create_items(nc, provision, items, count, err);
 }
 
-static enum fs_status query_takes_window(natsConnection *nc, const char *queue, bool *out,
-                                         struct err *err)
+static struct provision_item copy_item(const struct lab_provision *provision, const char *queue,
+                                       enum provision_kind kind)
 {
-    natsMsg *reply = NULL;
-    natsStatus status = natsConnection_RequestString(&reply, nc, JS_SUBJECT(JS_STREAM_INFO, queue),
-                                                     "", CONNECT_LIMIT_MS);
-    if (status != NATS_OK) {
-        return err_set(err, ST_TIMEOUT, "lab provision: stream %s: %s", queue,
-                       natsStatus_GetText(status));
-    }
-    const struct stream_info info =
-        stream_info_of(json_span(natsMsg_GetData(reply), (size_t)natsMsg_GetDataLength(reply)));
-    *out = queue_takes_window(&info.config);
-    natsMsg_Destroy(reply);
-    return ST_OK;
-}
-
-/* As `farshore setup` does, give the queue a hold, and a window for each of these copies. */
-static enum fs_status create_windows(natsConnection *nc, const struct lab_provision *provision,
-                                     struct provision_item *copies, size_t count, struct err *err)
-{
-    char name[QUEUE_WINDOW_NAME_BYTES];
-    struct provision_item item = stream_item(provision, copies[0].mirror, "");
-    bool takes_window = false;
-    TRY(query_takes_window(nc, item.stream, &takes_window, err));
-    if (!takes_window) {
-        return ST_OK;
-    }
-    item.kind = PROVISION_WINDOW;
-    for (size_t i = 0; i < count; i++) {
-        copies[i].has_window = true;
-        item.durable = queue_window_name(copies[i].stream, name);
-        snprintf(item.mirror, sizeof item.mirror, "%s", copies[i].stream);
-        TRY(create_items(nc, provision, &item, 1, err));
-    }
-    item.durable = QUEUE_HOLD;
-    item.kind = PROVISION_HOLD;
-    TRY(create_items(nc, provision, &item, 1, err));
-    item.kind = PROVISION_PARKING;
-    return create_items(nc, provision, &item, 1, err);
+    struct provision_item item = mirror_item(provision, queue);
+    item.kind = kind;
+    snprintf(item.stream, sizeof item.stream, "%s%.32s" COPY_SUFFIX,
+             kind == PROVISION_PAGES ? PAGES_PREFIX : "", queue);
+    return item;
 }
 
 /* On nats-server 2.10, a mirror that comes first takes a work queue's only unfiltered consumer slot. */
@@ -222,6 +188,11 @@ static enum fs_status create_apps(natsConnection *nc, const struct lab_provision
     origins[2].kind = PROVISION_OBJECTS;
     consumer.durable = worker->name;
     for (size_t i = 0; i < APP_STREAMS; i++) {
+        if (origins[i].kind == PROVISION_QUEUE && provision->copies_queue) {
+            copies[count++] = copy_item(provision, origins[i].stream, PROVISION_PAGES);
+            copies[count++] = copy_item(provision, origins[i].stream, PROVISION_COPY);
+            continue;
+        }
         /* A mirror that is promoted in place cannot change its retention. */
         bool is_log = origins[i].kind == PROVISION_QUEUE && provision->origin_domain == NULL;
         copies[count] = mirror_item(provision, origins[i].stream);
@@ -232,9 +203,6 @@ static enum fs_status create_apps(natsConnection *nc, const struct lab_provision
     }
     TRY(create_items(nc, provision, origins, APP_STREAMS, err));
     TRY(create_items(nc, provision, &consumer, 1, err));
-    if (provision->origin_domain == NULL) {
-        TRY(create_windows(nc, provision, copies, count / APP_STREAMS, err));
-    }
     return create_items(nc, provision, copies, count, err);
 }
 
@@ -334,6 +302,7 @@ static enum fs_status provision_through(const struct lab_layout *layout, int reg
             .has_own_streams = i == 0,
             .has_tail_mirrors = layout_has_apps(layout, 0) && is_shared && !layout->has_no_tails,
             .has_quiet_mirrors = layout->has_quiet_mirrors,
+            .copies_queue = layout->copies_queue,
             .has_apps = layout_has_apps(layout, i),
             .has_single_replica = layout->has_single_replica && i == 0,
             .origin_cluster = layout->regions[0].name,

@@ -16,6 +16,7 @@ struct lab_provision {
     bool has_own_streams;       /* also create farshore's buckets and journal */
     bool has_tail_mirrors;      /* one beside each origin */
     bool has_quiet_mirrors;     /* core/formats/quiet_mirror.h; the account has the import */
+    bool copies_queue;          /* instead of mirroring it */
     bool has_apps;              /* a work queue, a KV bucket and an object store */
     bool has_single_replica;    /* a stream and a KV bucket with one replica and no tail mirror */
     const char *origin_cluster; /* of the origins, such as rg1 */

@@ -23,9 +23,9 @@
 #include "farshore/base/number.h"
 #include "farshore/base/text.h"
 #include "farshore/core/formats/account_shares.h"
+#include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/queue_hold.h"
-#include "farshore/core/formats/queue_window.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/quiet_mirror.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/util/json_out.h"
@@ -77,9 +77,9 @@ struct round {
 
 void provision_print_subject(struct strbuf *out, const struct provision_item *item)
 {
-    const char *prefix = item->kind == PROVISION_PARKING ? JS_CONSUMER_RESET : JS_DURABLE_CREATE;
-    strbuf_put(out, item->durable != NULL ? JS_SUBJECT(prefix, item->stream, item->durable)
-                                          : JS_SUBJECT(JS_STREAM_CREATE, item->stream));
+    strbuf_put(out, item->durable != NULL
+                        ? JS_SUBJECT(JS_DURABLE_CREATE, item->stream, item->durable)
+                        : JS_SUBJECT(JS_STREAM_CREATE, item->stream));
 }
 
 static void put_consumer(struct json_out *out, const struct provision_item *item)
@@ -182,19 +182,21 @@ static void put_plain_body(struct strbuf *out, const struct provision_item *item
 
 void provision_print_body(struct strbuf *out, const struct provision_item *item)
 {
-    if (item->kind == PROVISION_WINDOW) {
-        queue_put_window_request(item->stream, item->mirror, QUEUE_WINDOW_LEAST, out);
-    } else if (item->kind == PROVISION_HOLD) {
-        queue_put_hold_request(item->stream, out);
-    } else if (item->kind == PROVISION_PARKING) {
-        JSON_PUT(out, JSON_UINT("seq", queue_hold_seq((struct hold_position){0})));
-    } else if (item->has_window) {
-        TEXT_BUF_IN(plain, out->alloc);
-        put_plain_body(&plain, item);
-        out->has_failed = queue_put_window(json_span_buf(&plain), out, NULL) != ST_OK;
-    } else {
+    if (item->kind != PROVISION_COPY && item->kind != PROVISION_PAGES) {
         put_plain_body(out, item);
+        return;
     }
+    char name[STREAM_NAME_BYTES];
+    TEXT_BUF_IN(plain, out->alloc);
+    TEXT_BUF_IN(marked, out->alloc);
+    TEXT_BUF_IN(copy, out->alloc);
+    put_plain_body(&plain, item);
+    out->has_failed = !queue_copy_other_name(item->mirror, "", name) ||
+                      auto_mark_put(json_span_buf(&plain), &marked, NULL) != ST_OK ||
+                      queue_copy_put(json_span_buf(&marked), item->mirror, name,
+                                     item->kind == PROVISION_COPY ? out : &copy, NULL) != ST_OK ||
+                      (item->kind == PROVISION_PAGES &&
+                       queue_copy_put_pages(json_span_buf(&copy), out, NULL) != ST_OK);
 }
 
 /* ---- sending them ---- */

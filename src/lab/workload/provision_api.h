@@ -19,9 +19,8 @@ enum provision_kind {
     PROVISION_QUEUE,   /* work-queue retention */
     PROVISION_OBJECTS, /* an object store; its subjects are those of LAB_OBJECT_BUCKET */
     PROVISION_TAIL,    /* the tail mirror of the origin in `mirror` */
-    PROVISION_WINDOW, /* the consumer of the queue `stream` that feeds the copy named in `mirror` */
-    PROVISION_HOLD,   /* the hold of that queue */
-    PROVISION_PARKING, /* the reset that parks it */
+    PROVISION_COPY, /* the copy of the queue in `mirror`, and its pages: core/formats/queue_copy.h */
+    PROVISION_PAGES,
 };
 
 /* A stream or consumer to create. Pointers are borrowed. */
@@ -35,7 +34,6 @@ struct provision_item {
     const char *cluster;
     int replicas;
     enum provision_kind kind;
-    bool has_window; /* of a queue's copy: core/formats/queue_window.h */
 };
 
 /* The request's subject and body, valid from 2.9 up to servers that refuse unknown fields. */

@@ -41,7 +41,7 @@ Part = collections.namedtuple("Part", "seed streams servers has_traits")
 QUICK = Part(0, range(1, 31), 3, False)
 # `quick` and `rare` together have each kind, history and setting of a stream. matrix_test.py proves that the others have each trait.
 PARTS = {
-    SUPER_CLUSTER: {"quick": QUICK, "rare": Part(0, (31, 36, 47, 56, 70), 3, False),
+    SUPER_CLUSTER: {"short": Part(0, range(1, 11), 3, False), "quick": QUICK, "rare": Part(0, (31, 36, 47, 56, 70), 3, False),
                     "traits": Part(4705, (2,), 3, True), "upgrade": Part(213, (2,), 1, True)},
     DOMAINS: {"quick": QUICK, "traits": Part(17, (4,), 1, True)},
 }
@@ -149,7 +149,7 @@ class Trial:
         self.left_out, others = set(), {*self.lab.origins, *(name for trait in self.lab.traits for name in trait.streams)}
         while True:
             chosen = ["--streams", ",".join(sorted(names - self.left_out | others))] if self.left_out else []
-            plan = self.lab.json("plan", verb, *options, *chosen)
+            plan = self.lab.plan_now(verb, *options, *chosen)
             self.keep("plan-" + verb, plan)
             waive = self.waivers(verb, plan)
             stops = [guard for guard in plan.get("guards", ()) if guard["state"] == "STOP" and not guard["waived"]]
@@ -315,6 +315,8 @@ class Trial:
         # The observer gives a mirror its origin's new limits, if one of them was raised.
         updated = {case.name: f"west with max_bytes {case.update['max_bytes'] or -1}" for case in cases if "max_bytes" in case.update}
         for name, now in lab.copies(cases).items():
+            if "copy" in now:  # which has replaced a queue's mirror and tail mirror
+                copies[name] = {"copy": "west"}
             if name in updated and now.get("mirror") == updated[name]:
                 copies[name].pop("mirror", None)
             self.judge("failback", name, [Difference(kind, f"it was in {region}, and is {'in ' + now[kind] if kind in now else 'missing'}")

@@ -256,15 +256,18 @@ class Lab(Deployment):
         return states
 
     def copies(self, cases):
-        """Maps each name to {"mirror": where, "tail-mirror": where}, for those that exist and copy the stream."""
+        """Maps each name to {"mirror": where, "tail-mirror": where, "copy": where}, for those that exist and copy the stream."""
         def find(connection, case):
             found = {}
-            for kind, name in (("mirror", case.name + "_MIRROR"), ("tail-mirror", "FARSHORE_TAIL_" + case.name)):
+            for kind, name in (("mirror", case.name + "_MIRROR"), ("tail-mirror", "FARSHORE_TAIL_" + case.name),
+                               ("copy", case.name + "_COPY")):
                 try:
                     info = connection.api("STREAM.INFO." + name, seconds=10)
                 except ApiError:
                     continue
-                if case.name in [source["name"] for source in info["config"].get("sources") or [info["config"].get("mirror")] if source]:
+                if kind == "copy":
+                    found[kind] = info["cluster"]["name"]
+                elif case.name in [source["name"] for source in info["config"].get("sources") or [info["config"].get("mirror")] if source]:
                     limit = f" with max_bytes {info['config']['max_bytes']}" if kind == "mirror" else ""
                     found[kind] = info["cluster"]["name"] + limit
             return found

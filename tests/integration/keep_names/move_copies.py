@@ -76,7 +76,7 @@ def check_recovery(site, machine, dead):
 
 def destination_dies(farshore, stop_at):
     """The queues have arrived, and have no mirrors yet. The mirror of ORDERS has begun to leave. The failover is interrupted too."""
-    queues = ("TASKS", "NEWS") if server_version() >= (2, 15) else ("TASKS",)  # older servers allow NEWS no tail mirror
+    queues = () if server_version() >= (2, 15) else ("TASKS",)
     with deploy(farshore, stop_at, "ORDERS", *queues) as site:
         machine = site.machine()
         for name in queues:
@@ -84,7 +84,7 @@ def destination_dies(farshore, stop_at):
         kill_switchover(site, machine, "west", "ORDERS", "move-mirror", "intent")
         site.request("$JS.API.STREAM.UPDATE.ORDERS_MIRROR", {**site.info("ORDERS_MIRROR")["config"], "placement": {"cluster": "east"}})
         site.lose("west")
-        run = fail_over(site, machine, "west", "east", stop=site.killed_at(f"remove.{COPY}east_TASKS"))
+        run = fail_over(site, machine, "west", "east", stop=site.killed_at(f"remove.{COPY}east_{(*queues, 'ORDERS')[0]}"))
         check("the failover is killed", run.code < 0, run.text)
         run = machine.resume(machine.last_run(), retry_on=AFTER_DEATH)
         check("the resumed failover is DONE", run.code == 0, run.text)
@@ -174,7 +174,8 @@ def except_what_does_not_fit(farshore, stop_at):
 
 
 def main():
-    for part in parts.select([destination_dies, source_dies, gates_save_newest_jobs, own_streams_moving, except_what_does_not_fit]):
+    of_mirrored_queues = [source_dies, gates_save_newest_jobs] * (server_version() < (2, 15))  # later servers give a queue a copy
+    for part in parts.select([destination_dies, *of_mirrored_queues, own_streams_moving, except_what_does_not_fit]):
         skip_old_servers()
         part(*sys.argv[1:])
 

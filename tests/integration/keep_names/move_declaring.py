@@ -73,7 +73,7 @@ def configs_of(site, names):
 
 def check_regions(site, primary):
     standby = "west" if primary == "east" else "east"
-    regions = {name: (site.region_of(name), site.region_of(name + "_MIRROR")) for name in site.origins}
+    regions = {name: (site.region_of(name), site.region_of(site.mirror_of(name))) for name in site.origins}
     check(f"origins are in {primary}, and mirrors in {standby}", set(regions.values()) == {(primary, standby)}, regions)
 
 
@@ -120,7 +120,7 @@ def check_backlog(site):
         check(f"{stream} has all {BACKLOG} messages for {durable}", pending == len(site.payloads(stream)) == BACKLOG, pending)
     left = site.ask("CONSUMER.NAMES.EVENTS")["consumers"]
     check("the run has left no consumer of its own",
-          all(name.startswith("FARSHORE_MIRROR_") for name in left if name.startswith("FARSHORE_")), left)
+          not any(name.startswith("FARSHORE_") for name in left), left)
 
 
 def switchovers(farshore):

@@ -26,7 +26,7 @@ import time
 
 import guards
 from checks import ApiError, check, retry
-from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, is_regional
+from deployment import ACCOUNT, CLIENTS, ORIGINS, Deployment, as_mirror, copy_names, is_regional
 from servers import KILL, die_with_parent, server_version, wait_for_port
 
 RECREATE_MIRROR = r"if this lasts, run `nats stream rm (\w+)`, then `(farshore setup [^`]*)`"
@@ -38,7 +38,7 @@ DONE, STOPPED, REFUSED, KILLED = 0, 2, 3, -KILL  # how a run exits
 
 Goal = collections.namedtuple("Goal", "origins mirrors")  # their regions
 FAILED_OVER, HOME, SWITCHED = Goal("west", "west"), Goal("east", "west"), Goal("west", "east")
-LASTING_MARKS = ("farshore.auto", "farshore.no_gets")  # of the mirrors that farshore makes
+LASTING_MARKS = ("farshore.auto", "farshore.no_gets", "farshore.copy_of")  # of the mirrors that farshore makes
 
 
 def skip_old_servers():
@@ -132,6 +132,8 @@ class Machine:
     def plan(self, verb, *options):
         """As JSON."""
         command = self.farshore("plan", verb, *options, "--json")
+        if self.site.replace_queue_mirrors(command.json()):
+            command = self.farshore("plan", verb, *options, "--json")
         plan = command.json()
         flagged = [f"{guard['state']} {guard['id']} {guard['text']}" for guard in plan.get("guards", ()) if guard["state"] != "GO"]
         if plan:
@@ -407,12 +409,14 @@ class Incident(Deployment):
         if (consumers := self.consumers_of(name)) != self.consumers[name]:
             changed = {key: differences(value, self.consumers[name].get(key, {})) for key, value in consumers.items()}
             yield f"{name} has the consumers {list(consumers)} for {list(self.consumers[name])}; changed: {changed}"
-        mirror = yield from placed(name + "_MIRROR", goal.mirrors)
+        mirror_name = self.mirror_of(name)
+        mirror = as_mirror((yield from placed(mirror_name, goal.mirrors)))
         if mirror.get("mirror", {}).get("name") != name or mirror.get("subjects") or mirror["num_replicas"] != config["num_replicas"]:
             yield f"{name}_MIRROR is not a mirror of {name} with its replicas: {mirror}"
         if goal != FAILED_OVER:
             if metadata := {key: value for key, value in portable(mirror)["metadata"].items() if key not in LASTING_MARKS}:
                 yield f"{name}_MIRROR still has the metadata {metadata}"
+        if goal != FAILED_OVER and mirror_name.endswith("_MIRROR"):
             tail = yield from placed(TAIL + name, goal.origins)
             if [source["name"] for source in tail.get("sources", ())] != [name]:
                 yield f"{TAIL}{name} does not copy {name}: {tail}"
@@ -421,7 +425,11 @@ class Incident(Deployment):
         """What keeps the streams from the goal, by the JetStream API alone."""
         found = []
         try:
-            changed = set() if names else set(self.read("STREAM.NAMES")["streams"]) ^ (self.all_names | self.all_regional)
+            present, wanted = set(self.read("STREAM.NAMES")["streams"]), self.all_names | self.all_regional
+            for queue in self.origins:  # a copy and its pages take the place of a queue's mirror and tail mirror
+                if len(copies := present & copy_names(queue)) == 2:
+                    wanted = wanted - copy_names(queue) - {queue + "_MIRROR", TAIL + queue} | copies
+            changed = set() if names else present ^ wanted
             if changed := {name for name in changed if goal != FAILED_OVER or not is_regional(name)}:
                 found.append(f"these streams are missing or left over: {sorted(changed)}")
             for name in names or self.origins:

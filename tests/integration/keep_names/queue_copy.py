@@ -275,49 +275,108 @@ def links(farshore):
         retry("each firing once", lambda: are_same(site.payloads("LATER"), ["before", "during"]), 30)
 
 
+def backlog(farshore):
+    """The observer reads a backlog by direct gets. A job's headers may have the names of those that the servers add."""
+    def decode(job):
+        return {**job, "hdrs": sorted(base64.b64decode(job.get("hdrs", "")).split(b"\r\n"))}
+
+    with Queues(farshore, {"FAST": {**ORIGINS["FAST"], "allow_direct": True}}) as site:
+        site.observer.kill()
+        publish_with_id(site, "fast.a", "east", {"Nats-Sequence": "99", "Nats-Stream": "OTHER", "Status": "404"})
+        site.fill("fast.{}", 1000, 4000)
+        site.publish("fast.a", ["x" * (MAX_PAYLOAD - 2)], "east")
+        for seq in range(2, 600, 7):
+            site.ask("STREAM.MSG.DELETE.FAST", {"seq": seq, "no_erase": True})
+        requests = site.ask("INFO")["api"]["total"]
+        site.start_observer()
+        retry("the backlog in the copy", lambda: site.info("FAST_COPY")["state"]["last_seq"] == 1002, 30)
+        requests = site.ask("INFO")["api"]["total"] - requests
+        check("the observer has not requested each job", requests < 600, requests)
+        check("the pages have each job", are_same(*([decode(job) for job in jobs] for jobs in (site.copied("FAST_COPY"), site.stored("FAST")))))
+
+
 class MirroredQueues(Queues):
-    """As 0.8.0 has left them."""
+    """Each queue has a mirror and a tail mirror with their windows, and a work queue has a parked hold, as in tests/fixtures/13d7c1e3."""
+
+    follows_refusals = False
+
+    def __init__(self, farshore):
+        origins = {name: {**ORIGINS[name], "max_msgs": -1, "discard": "old"} for name in ("JOBS", "NEWS")}
+        origins["JOBS"]["subjects"] = ["jobs.a"]
+        super().__init__(farshore, origins)
+
+    def add_pair(self, name, config, consumers):
+        def add_window(number):
+            window = f"FARSHORE_MIRROR_{number:016x}"
+            self.add_consumer(name, window, deliver_subject=f"$JS.M.{name}{window}", ack_policy="flow_control", flow_control=True,
+                              idle_heartbeat=10**9, max_ack_pending=64, sourcing=True)
+            return {"name": name, "consumer": {"name": window, "deliver_subject": f"$JS.M.{name}{window}"}}
+
+        super().add_pair(name, config, consumers)
+        marked = {"metadata": {"farshore.auto": "true"}, "max_bytes": 1 << 20}
+        self.add_stream(ACCOUNT, "west", name + "_MIRROR", mirror=add_window(1), num_replicas=3, **marked)
+        self.add_stream(ACCOUNT, "east", "FARSHORE_TAIL_" + name, sources=[add_window(2)], num_replicas=1, allow_rollup_hdrs=True, **marked)
+        if config["retention"] == "workqueue":
+            self.add_consumer(name, "FARSHORE_HOLD", deliver_subject="$JS.M.FARSHORE_HOLD", sourcing=True)
+            self.ask(f"CONSUMER.RESET.{name}.FARSHORE_HOLD", {"seq": 2**50 + 1}, "east")
 
     def set_up(self, *_options):
-        done = self.set_up_queue_mirrors("--tail-mirrors")
-        check("the queues get mirrors", done.returncode == 0, done.stdout)
+        Deployment.set_up(self)
+
+    def upgrade_under_traffic(self, waiting):
+        setup, sent, got = self.spawn("setup", "--mirrors", "--yes"), list(waiting), []
+        while setup.poll() is None:
+            if "JOBS_MIRROR" in self.names():
+                sent.append(f"new{len(sent)}")
+                self.publish("jobs.a", sent[-1:])
+                got += self.take("JOBS", "runner", 1)
+        with open(setup.log, encoding="utf-8") as log:
+            check("setup succeeds under traffic", setup.returncode == 0, log.read())
+        check("the queue has only its worker's consumer", (names := self.ask("CONSUMER.NAMES.JOBS")["consumers"]) == ["runner"], names)
+        self.ask("CONSUMER.DELETE.JOBS.runner")
+        self.add_consumer("JOBS", "runner", **CONSUMERS["JOBS", "runner"])
+        got += self.drain("JOBS", "runner")
+        check("the worker gets each job once, although a release follows at once", got == sent, (got, sent))
 
 
 def upgrade(farshore):
-    origins = {name: {**ORIGINS[name], "max_msgs": -1, "discard": "old"} for name in ("JOBS", "NEWS")}
-    origins["JOBS"]["subjects"] = ["jobs.a"]
-    with MirroredQueues(farshore, origins) as site:
+    """No observer runs, because that of 0.8.0 feeds no copy."""
+    with MirroredQueues(farshore) as site:
+        site.observer.kill()
         site.publish("jobs.a", numbered("old", 10), "east")
         site.publish("news.a", numbered("old", 10), "east")
-        before = site.layout()
         found = site.checks()["retention"]
         check("`check` warns of the mirrors", found["result"] == "WARN" and "unlike a copy" in json.dumps(found), found)
-        done = site.farshore("setup", "--mirrors", "--yes")
-        check("without an observer, the mirrors stay, and get no copy",
-              done.returncode != 0 and "install the observer" in done.stdout and site.layout() == before, (done.stdout, site.layout()))
-
-        site.start_observer()
-        setup, sent, got = site.spawn("setup", "--mirrors", "--yes"), numbered("old", 10), []
-        while setup.poll() is None:
-            sent.append(f"new{len(sent)}")
-            site.publish("jobs.a", sent[-1:], "east")
-            got += site.take("JOBS", "runner", 1)
-        with open(setup.log, encoding="utf-8") as log:
-            check("setup succeeds under traffic", setup.returncode == 0, log.read())
+        check("a switchover refuses the queues", "`farshore setup --mirrors`" in json.dumps(site.json("plan", "switchover")))
+        site.upgrade_under_traffic(numbered("old", 10))
         site.check_layout("copies replace the mirrors and tail mirrors", "east", "west", "_COPY")
-        check("the window and the hold are gone", site.ask("CONSUMER.NAMES.JOBS")["consumers"] == ["runner"])
+        check("setup has copied the jobs itself", site.copied("NEWS_COPY") == site.stored("NEWS") != [])
+        site.start_observer()
         site.wait_until_copied()
-        check("the worker gets each job once", got + site.drain("JOBS", "runner") == sent, got)
-        with open(site.observer.log, encoding="utf-8") as log:
-            check("a new copy raises no alarm", "STALLED" not in (text := log.read()), text)
-        retry("the servers' removal of the last window's jobs", lambda: site.payloads("JOBS") == [], 180)
         check("nothing is left to do", site.farshore("setup", "--mirrors", "--tail-mirrors").returncode == 0)
+
+
+def upgrade_away(farshore):
+    """The mirrors fail over as before, and are replaced before the way home."""
+    with MirroredQueues(farshore) as site:
+        site.publish("jobs.a", numbered("old", 10), "east")
+        site.publish("news.a", numbered("old", 10), "east")
+        site.wait_until_mirrored()
+        site.finish("evacuate", "--waive", "G23:JOBS", "--waive", "G23:NEWS", waive=WAIVE, retry_on=AFTER_RESTART)
+        check("a failback refuses the queues", "`farshore setup --mirrors`" in json.dumps(site.json("plan", "failback")))
+        site.upgrade_under_traffic(numbered("old", 10))
+        site.publish("jobs.a", ["away"])
+        site.finish("failback", waive=["G13"], retry_on=(*AFTER_RESTART, "G27"))
+        site.check_layout("the queues are home, with only their copies", "east", "west", "_COPY")
+        site.wait_until_copied()
+        got = site.drain("JOBS", "runner"), site.drain("NEWS", "slow")
+        check("the consumers get the waiting jobs", got == (["away"], numbered("old", 10)), got)
 
 
 if __name__ == "__main__":
     if server_version() < (2, 15):
         print("copies of queues need nats-server 2.15: skipped")
         sys.exit(77)
-    for part in parts.select([failover, moves, unfed, observers, links, upgrade]):
+    for part in parts.select([failover, moves, unfed, observers, links, backlog, upgrade, upgrade_away]):
         part(sys.argv[1])
     finish()

@@ -22,14 +22,14 @@ from on_call import DONE, FAILED_OVER, HOME, KILLED, STOPPED, STREAMS, SWITCHED,
 from operator_mode import write_private
 
 IN_ORDER = ("--parallel", "1")
-DESTRUCTIVE = ("erase", "remove", "delete-mirror")  # also killed between the intent and the request
+DESTRUCTIVE = ("erase", "remove", "delete-copy")  # also killed between the intent and the request
 # After these, the servers have the same streams and consumers as before, so a new plan starts from the same state.
 UNCHANGING = {"announce", "withdraw", "keep", "verify", "prove", "trial", "consumers", "wake-clients", "nudge", "nudge-copy",
               "await-mirrors"}
-MOVE_KINDS = {"delete-tail", "delete-mirror", "move", "mirror", "nudge", "move-mirror", "renew-tail", "verify"}
+MOVE_KINDS = {"copy", "copy-again", "delete-copy", "delete-pages", "move", "nudge", "move-mirror", "renew-tail", "verify"}
 KINDS = {  # of steps, which each verb must have been killed at
     "failover": {"fence", "promote", "hold", "trial", "erase", "mirror", "drain", "consumer", "remove"},
-    "failback": {"copy", *MOVE_KINDS},
+    "failback": {"delete-tail", *MOVE_KINDS} - {"copy-again", "delete-copy", "delete-pages"},
     "switchover": {"mark", "move-copy", "end-copy", "follow", *MOVE_KINDS},
 }
 AFTER_KILLED_MOVE = (*AFTER_KILLED_RUN, "G7", "G26", "G27")  # the servers finish the move, and the mirrors connect again
@@ -39,7 +39,7 @@ GUARDS = {
     "switchover": {"waive": ["G13", "G37:JOBS*"], "retry_on": AFTER_KILLED_MOVE},
 }
 DIRECTION = {"switchover": ("--from", "east", "--to", "west")}  # once all streams have moved, the verb alone means the way back
-ALARMED = ("erase.JOBS", "delete-mirror.JOBS")  # after which the work queue is gone, or has no mirror
+ALARMED = ("erase.JOBS", "move.JOBS")  # after which the work queue is gone, or in the middle of its move
 MESSAGES = ["first", "second"]  # of each stream of numbered()
 
 
@@ -166,7 +166,7 @@ def by_plan(site, verb, goal):
         if not (stop := next_stop(steps, killed, UNCHANGING)):
             break
         kill_run(site, words, stop)
-        if stop == ("delete-mirror.JOBS", "outcome"):
+        if stop == ("move.JOBS", "outcome"):
             check_alarm(site, "JOBS")
             if options:
                 check("without a direction, the plan goes the same way", site.machine().plan(verb).get("to") == "west")
@@ -337,7 +337,7 @@ def outdated(start):
         fill(site)
         site.lose_primary()
         abandoned = []
-        for verb, step, goal in (("failover", "hold.ORDERS00", FAILED_OVER), ("failback", "delete-tail.JOBS00", HOME)):
+        for verb, step, goal in (("failover", "hold.ORDERS00", FAILED_OVER), ("failback", "move.JOBS00", HOME)):
             if verb == "failback":
                 bring_back(site)
             machine = site.machine()

@@ -92,8 +92,10 @@ def set_up(site):
     site.api("app", "east", "CONSUMER.CREATE.JOBS.worker",
              {"stream_name": "JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
     site.add_stream("app", "west", "OWN_COPY", mirror={"name": "OWN"}, num_replicas=1)
+    site.add_stream("app", "west", "JOBS_MIRROR", mirror={"name": "JOBS"}, num_replicas=1, metadata={"farshore.auto": "true"})
     site.install_logins()
-    retry("the mirrors", lambda: site.set_up_queue_mirrors().returncode == 0)
+    others = ",".join("APP/" + name for name in STREAMS if name != "JOBS")
+    retry("the mirrors", lambda: site.farshore("setup", "--mirrors", "--yes", "--streams", others).returncode == 0)
     return site.client("app", "east")
 
 
@@ -160,7 +162,7 @@ def near_a_limit(site, east):
     state = east.info("OLD_MIRROR")["state"]
     expect("only as many of the oldest removals go as are needed", 250 < state["messages"] < 405 and held(east, "RECENT") == 40, state)
     expect("the mirror has all of its origin's messages", state["first_seq"] <= 321 and state["last_seq"] == 405, state)
-    expect("a queue's mirror keeps only the waiting jobs", held(east, "JOBS") == 8, (east.info("JOBS_MIRROR"), site.log()))
+    expect("nothing is erased from a queue's mirror", held(east, "JOBS") == 10, (east.info("JOBS_MIRROR"), site.log()))
     observer.kill()
 
 

@@ -61,14 +61,12 @@ def check_rights(site):
 
     site.add_stream("shop", "rg2", "ORDERS_MIRROR", mirror={"name": "ORDERS"})
     site.api("observer", "rg2", "STREAM.PURGE.ORDERS_MIRROR")
-    for subject in ("STREAM.MSG.DELETE.ORDERS_MIRROR", f"STREAM.PURGE.EVENTS_OF_TENANT_{STREAMS - 1}_MIRROR",
-                    "CONSUMER.RESET.ORDERS.FARSHORE_HOLD"):
+    for subject in ("STREAM.MSG.DELETE.ORDERS_MIRROR", f"STREAM.PURGE.EVENTS_OF_TENANT_{STREAMS - 1}_MIRROR"):
         check("the observer may send " + subject, not is_refused(site, "observer", API + subject))
     for subject in ("STREAM.PURGE.ORDERS", "STREAM.MSG.DELETE.ORDERS", "STREAM.DELETE.ORDERS_MIRROR", "STREAM.MSG.GET.ORDERS_MIRROR",
                     "STREAM.CREATE.NEW", "CONSUMER.CREATE.ORDERS", "CONSUMER.RESET.ORDERS.billing", "STREAM.PURGE.LATE_MIRROR"):
         check("the observer may not send " + subject, is_refused(site, "observer", API + subject))
-    check("the observer may acknowledge for a hold", not is_refused(site, "observer", "$JS.ACK.ORDERS.FARSHORE_HOLD.1.1.1.0.0"))
-    check("and for no other consumer", is_refused(site, "observer", "$JS.ACK.ORDERS.billing.1.1.1.0.0"))
+    check("the observer may acknowledge for no consumer", is_refused(site, "observer", "$JS.ACK.ORDERS.billing.1.1.1.0.0"))
     check("no client may use the import", is_refused(site, "shop", "$NRG.FARSHORE.CONSUMER.NAMES.ORDERS"))
     check_import(site, "after the push", "PUSHED")
 

@@ -179,8 +179,7 @@ def taken_jobs(site):
     east, west = begin(site, SIZES, PATTERNS)
     east.add("JOBS", "east", subjects=["jobs.>"], retention="workqueue")
     add_worker(east)
-    expect("the queue gets a mirror", site.set_up_queue_mirrors("--tail-mirrors").returncode == 0)
-    east.must("$JS.API.CONSUMER.DELETE.JOBS.FARSHORE_HOLD")  # with it, the mirror would take no job
+    west.add("JOBS_MIRROR", "west", mirror={"name": "JOBS"}, metadata={"farshore.auto": "true"})
     east.publish("jobs.a", 3)
     west.wait_for_sequence("JOBS_MIRROR", 3)  # a new mirror never gets the jobs that are finished before it connects
     work(east, 3)

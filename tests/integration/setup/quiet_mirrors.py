@@ -39,17 +39,6 @@ def add_bucket(site, who, name, **mirror):
         client.wait_for_sequence(f"KV_{name}_MIRROR", 3)
 
 
-def add_queue(site):
-    site.add_stream("SHOP", "east", "JOBS", subjects=["jobs.>"], retention="workqueue")
-    site.api("SHOP", "east", "CONSUMER.CREATE.JOBS.worker",
-             {"stream_name": "JOBS", "config": {"durable_name": "worker", "ack_policy": "explicit"}})
-    add_old_mirror(site, "SHOP", "JOBS", max_bytes=1 << 20)
-    site.add_stream("SHOP", "east", "FARSHORE_TAIL_JOBS", sources=[{"name": "JOBS"}], max_bytes=1 << 20, num_replicas=1)
-    with site.client("SHOP", "west") as client:
-        client.publish("jobs.a", 5)
-        client.wait_for_sequence("JOBS_MIRROR", 5)
-
-
 def get(client, bucket, key):
     """This client takes no headers, so a status arrives as an empty message."""
     text = client.request_text("$JS.API.DIRECT.GET.KV_" + bucket, {"last_by_subj": f"$KV.{bucket}.{key}"})
@@ -123,16 +112,6 @@ def a_killed_upgrade_is_finished(site, west, stop_at):
     marked = {name for name in (*untouched, "ORDERS_MIRROR") if "farshore.auto" in west.info(name)["config"]["metadata"]}
     expect("only farshore's mirrors are marked", marked == {"KV_PRICES_MIRROR", "ORDERS_MIRROR"}, marked)
     expect("nothing is outdated any more", site.farshore(*UPGRADE).returncode == 0)
-
-
-def a_queues_mirror_gets_a_window(site, west):
-    """Only if names are not kept. keep_names/queue_copy.py has the other case."""
-    add_queue(site)
-    done = site.set_up_queue_mirrors("--streams", "SHOP/JOBS", "--adopt", "SHOP/JOBS_MIRROR")
-    mirror, tail = west.info("JOBS_MIRROR"), west.info("FARSHORE_TAIL_JOBS")["config"]
-    expect("the queue's copies have consumers of their own",
-           "consumer" in mirror["config"]["mirror"] and "consumer" in tail["sources"][0], done.stdout, mirror, tail)
-    expect("the queue and its mirror have every job", mirror["state"]["messages"] == west.info("JOBS")["state"]["messages"] == 5, mirror)
 
 
 def no_read_is_old(west):
@@ -214,7 +193,6 @@ def main():
         with site.client("SHOP", "west") as west:
             the_upgrade_is_listed(site, west)
             a_killed_upgrade_is_finished(site, west, os.path.abspath(sys.argv[2]))
-            a_queues_mirror_gets_a_window(site, west)
             no_read_is_old(west)
         check_tests_the_import(site)
         a_failover_serves_gets(site)

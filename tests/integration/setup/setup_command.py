@@ -129,7 +129,7 @@ def add_origins(nats):
         publish(nats, "ORDERS", "east", "$O.FILES.M.file", Nats_Rollup="sub")
     nats.api("ORDERS", "east", "STREAM.UPDATE.OBJ_FILES", {**files, "sealed": True})
     for name, retention in (("JOBS", "workqueue"), ("NEWS", "interest")):
-        add(name, name.lower(), retention=retention)
+        add(name, name.lower(), retention=retention, **({"metadata": {"farshore.mirror": "always"}} if version >= (2, 15) else {}))
     publish(nats, "ORDERS", "east", "jobs")
     origins = ["ORDERS", "R&D", "KV_CONFIG", "OBJ_FILES"]
     if version[:2] == (2, 10) or version >= (2, 15):

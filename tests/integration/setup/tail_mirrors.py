@@ -193,7 +193,7 @@ def readiness(nats):
            [name for name, (result, _) in items.items() if result != "GO"] == ["ORDERS/IDLE"], items)
     items = judged(nats, ("coverage", "retention"))
     expect("no tail mirror counts as a stream without a mirror, and a work queue that keeps its name is no STOP",
-           all((result == "GO" or (result == "WARN" and "lacks its window" in text)) and TAIL not in name
+           all((result == "GO" or (result == "WARN" and "unlike a copy" in text)) and TAIL not in name
                for name, (result, text) in items.items() if name != "ORDERS/IDLE_MIRROR"), items)
     items = [item for one in json.loads(nats.farshore("check", "--json")[1])["checks"] if one["id"] == "retention" for item in one["items"]]
     expect("the mirror that drains its work queue is named",

@@ -407,5 +407,5 @@ class NarrowSite(Distant, Testbed):
 
         outcome = None
         retries = guards.Retries(f"the {verb}", (*retry_on, *CATCHING_UP), self.limit_s)
-        retries.run(lambda: self.json("plan", verb), run, waive)
+        retries.run(lambda: self.plan_now(verb), run, waive)
         return outcome

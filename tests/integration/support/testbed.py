@@ -22,6 +22,7 @@ import contextlib
 import glob
 import json
 import os
+import re
 import shutil
 import signal
 import subprocess
@@ -94,6 +95,8 @@ class Testbed:
     more_config  is added to every server's configuration, and jetstream to its block of that name.
     domains      maps regions to JetStream domains, in operator mode. Leaf nodes then join the others to the region hub.
     """
+
+    follows_refusals = True  # see replace_queue_mirrors()
 
     merges_output = False  # whether the stdout of farshore() includes standard error
     store_limit = "2GB"  # each server's max_file
@@ -478,12 +481,15 @@ class Testbed:
                               stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, text=True, timeout=timeout, check=False,
                               stderr=subprocess.STDOUT if self.merges_output else subprocess.PIPE)
 
-    def set_up_queue_mirrors(self, *options):
-        """`setup` as without kept names, where a queue gets a mirror instead of a copy. Returns the finished process."""
-        with open(self.config, encoding="utf-8") as file:
-            settings = json.load(file)
-        config = write_private(self.config + ".mirrors", json.dumps({**settings, "failover": {"keep_names": False}}))
-        return self.farshore("setup", "--mirrors", "--yes", *options, config=config)
+    def replace_queue_mirrors(self, plan):
+        """Runs the command with which a plan refuses to move a mirrored queue. Returns whether it does."""
+        mirrors = sorted(set(re.findall(r"first replace (\S+) with a copy", json.dumps(plan))))
+        if mirrors and self.follows_refusals:
+            queues = [f"{account}/{name.removesuffix('_MIRROR')}" for account in self.accounts for name in mirrors]
+            done = self.farshore("setup", "--mirrors", "--yes", "--streams", ",".join(queues),
+                                 "--adopt", ",".join(name + "_MIRROR" for name in queues))
+            print(done.stdout, done.stderr or "", flush=True)
+        return bool(mirrors) and self.follows_refusals
 
     def spawn(self, *words, env=None, config=None, log=None):
         """Starts farshore as a child. Its output is appended to the file `.log` of the result."""
@@ -507,12 +513,16 @@ class Testbed:
             sys.exit(f"farshore {' '.join(words)} printed no JSON: {done.stdout}")
         return {**(lines[-1] if lines else {}), "lines": lines[:-1], "stderr": done.stderr, "returncode": done.returncode}
 
+    def plan_now(self, verb, *options):
+        plan = self.json("plan", verb, *options)
+        return self.json("plan", verb, *options) if self.replace_queue_mirrors(plan) else plan
+
     def checks(self):
         return {one["id"]: one for one in self.json("check")["checks"]}
 
     def plan(self, verb, *options, retry_on=()):
         """Plans until nothing but waivers is in the way. guards.py explains retry_on and waive."""
-        return guards.Retries(f"the {verb}", retry_on).plan(lambda: self.json("plan", verb, *options))
+        return guards.Retries(f"the {verb}", retry_on).plan(lambda: self.plan_now(verb, *options))
 
     def plan_once_dead(self, *options):
         """The plan of a failover, once its guards accept that the primary is dead. Other guards may stop it."""
@@ -537,7 +547,7 @@ class Testbed:
     def act(self, verb, *options, waive=(), retry_on=(), env=None, run_options=()):
         """Plans and runs. Returns the result, which is no refusal."""
         return guards.Retries(f"the {verb}", retry_on).run(
-            lambda: self.json("plan", verb, *options),
+            lambda: self.plan_now(verb, *options),
             lambda plan, _waivers: self.json(*self.run_words(verb, plan, *options, waive=waive), *run_options, env=env),
             self.stated(waive))
 

@@ -568,6 +568,8 @@ static void the_buckets_fit_their_account_or_another_is_named(void **state)
 
 /* ---- queues ---- */
 
+#define ACCEPTS_MIRROR "`metadata`:{`farshore.mirror`:`always`}"
+
 static void a_queue_gets_a_mirror_only_where_that_is_safe(void **state)
 {
     (void)state;
@@ -592,7 +594,8 @@ static void a_queue_gets_a_mirror_only_where_that_is_safe(void **state)
     };
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         char members[256];
-        (void)snprintf(members, sizeof(members), "`name`:`$MQTT_q`,`subjects`:[`q`],`retention`:%s",
+        (void)snprintf(members, sizeof(members),
+                       "`name`:`$MQTT_q`,`subjects`:[`q`]," ACCEPTS_MIRROR ",`retention`:%s",
                        cases[i].members);
         take_servers(cases[i].version, 9000, 9000);
         add_stream("east", members);
@@ -612,7 +615,7 @@ static void a_queue_gets_a_mirror_only_where_that_is_safe(void **state)
 static void the_mirror_of_a_queue_keeps_finished_messages_within_a_limit(void **state)
 {
     (void)state;
-    take_servers("2.15.3", 9000, 9000);
+    take_servers("2.12.15", 9000, 9000);
     add_stream("east", "`name`:`Q`,`retention`:`interest`,`max_msgs`:5,`max_age`:7");
     find_mirrors();
     assert_string_equal(
@@ -651,7 +654,8 @@ static void a_queue_with_an_uncovered_subject_is_told_how_to_get_a_mirror(void *
 {
     (void)state;
     (void)snprintf(setup.facts.lowest_version, sizeof(setup.facts.lowest_version), "2.15.2");
-    add_stream("east", "`name`:`JOBS`,`retention`:`workqueue`,`subjects`:[`jobs.>`]");
+    add_stream("east",
+               "`name`:`JOBS`,`retention`:`workqueue`,`subjects`:[`jobs.>`]," ACCEPTS_MIRROR);
     give_consumers("JOBS", "[]");
     find_mirrors();
     setup_report_next(&setup, NULL, &out);
@@ -818,8 +822,6 @@ static void the_observer_may_erase_only_from_mirrors_that_setup_makes(void **sta
         expect_erasing("--rm", withdrawn[i], true);
     }
     assert_null(strstr(out.text, "{{x}}"));
-    expect_text("--allow-pub '$JS.API.CONSUMER.RESET.*.FARSHORE_HOLD'");
-    expect_text("--allow-sub '$JS.EVENT.ADVISORY.CONSUMER.DELETED.*.*'");
 
     /* A stream that did not respond may have the name of a missing mirror. */
     strbuf_reset(&out);
@@ -1104,31 +1106,29 @@ static void a_tail_mirror_leaves_budget_for_later_streams(void **state)
     assert_true(auto_mark_is_set(json_span_buf(&setup.tails.rows[0].config)));
 }
 
-static void the_observer_copies_a_work_queue_unless_its_limit_is_small(void **state)
+static void the_observer_protects_a_work_queue_only_where_it_can_have_a_copy(void **state)
 {
     (void)state;
     take_servers("2.15.3", 9000, 9000);
-    add_stream("east", "`name`:`JOBS`,`subjects`:[`j`],`retention`:`workqueue`");
-    give_consumers("JOBS", WORKER);
-    assert_int_equal(take_turn("{`limits`:{}}"), 2);
     add_stream("east", "`name`:`SMALL`,`subjects`:[`s`],`retention`:`workqueue`,`max_msgs`:100");
-    give_consumers("JOBS", WORKER);
     give_consumers("SMALL", WORKER);
-    setup.erases_origins = true;
-    assert_int_equal(take_turn(NULL), 2);
-    expect_text(
-        "SMALL gets no mirror: it is a work queue whose limit would not hold a day of jobs");
+    assert_int_equal(take_turn("{`limits`:{}}"), 0);
+    expect_text("SMALL gets no mirror: it is a queue, whose jobs a mirror can take or hold back");
+    setup.erases_origins = setup.facts.copies_queues = true;
+    assert_int_equal(take_turn(NULL), 1);
+    assert_string_equal(setup.mirrors.rows[0].name, "SMALL_COPY");
 }
 
 /* With three replicas in its config, a leader, and these followers. */
 static void add_replicated(const char *name, const char *retention, const char *followers)
 {
     char page[512];
-    (void)snprintf(page, sizeof(page),
-                   "{`streams`:[{`config`:{`name`:`%s`,`subjects`:[`j`],`retention`:`%s`,"
-                   "`num_replicas`:3},`cluster`:{`name`:`east`,`leader`:`e`,`replicas`:[%s]},"
-                   "`state`:{`last_seq`:0}}]}",
-                   name, retention, followers);
+    (void)snprintf(
+        page, sizeof(page),
+        "{`streams`:[{`config`:{`name`:`%s`,`subjects`:[`j`],`retention`:`%s`," ACCEPTS_MIRROR
+        ",`num_replicas`:3},`cluster`:{`name`:`east`,`leader`:`e`,`replicas`:[%s]},"
+        "`state`:{`last_seq`:0}}]}",
+        name, retention, followers);
     take_page(page);
     give_consumers(name, WORKER);
 }
@@ -1264,7 +1264,7 @@ static const struct CMUnitTest tests[] = {
     TEST(each_tier_has_its_own_budget),
     TEST(the_servers_bound_an_account_without_limits),
     TEST(a_tail_mirror_leaves_budget_for_later_streams),
-    TEST(the_observer_copies_a_work_queue_unless_its_limit_is_small),
+    TEST(the_observer_protects_a_work_queue_only_where_it_can_have_a_copy),
     TEST(a_queue_gets_no_mirror_while_it_lacks_a_server),
     TEST(only_the_operator_may_publish_to_a_future_stream),
     TEST(only_a_new_lock_gets_an_account_of_its_own),

@@ -159,13 +159,29 @@ static void a_teams_own_kind_and_a_mirror_in_use_stay(void **state)
     }
 }
 
-static void a_queues_mirror_without_a_window_is_replaced_and_never_quiet(void **state)
+static void a_queues_mirror_yields_to_a_copy_whatever_its_name_and_place(void **)
 {
-    (void)state;
-    add_stream("east", "`name`:`Q`,`subjects`:[`q`],`retention`:`interest`,`allow_direct`:true");
-    add_stream("west", "`name`:`Q_MIRROR`,`retention`:`limits`,`mirror`:{`name`:`Q`}" MARK);
-    assert_true(setup_upgrade_replaces(find(NULL)));
-    assert_true(upgrades.rows->takes_window && !upgrades.rows->is_quiet);
+    add_stream("west", "`name`:`Q`,`subjects`:[`q`],`retention`:`interest`,`allow_direct`:true");
+    add_stream("west", "`name`:`SPARE`,`retention`:`limits`,`mirror`:{`name`:`Q`},"
+                       "`metadata`:{`farshore.auto`:`true`,`farshore.home`:`{}`}");
+    facts.copies_queues = true;
+    assert_true(setup_upgrade_replaces(find(NULL)) && upgrades.rows->yields_to_copy);
+    assert_string_equal(upgrades.rows->name, "SPARE");
+    assert_string_equal(upgrades.rows->copy, "Q_COPY");
+    assert_string_equal(upgrades.rows->region, "west");
+    facts.moves = "[{\"move\":{\"account_key\":\"APP\",\"stream\":\"Q\"}}]";
+    assert_int_equal(find(NULL)->state, SETUP_MIRROR_SKIPPED);
+}
+
+static void without_kept_names_a_queue_gets_a_mirror_only_if_its_owner_accepts_one(void **)
+{
+    add_stream("east", "`name`:`Q`,`subjects`:[`q`],`retention`:`interest`");
+    add_stream("east", "`name`:`R`,`subjects`:[`r`],`retention`:`interest`,`metadata`:{`farshore."
+                       "mirror`:`always`}");
+    const char *why =
+        setup_mirror_obstacle(&facts, ready_find_stream(&facts.inventory, "APP", "Q"));
+    assert_non_null(strstr(why, "failover.keep_names"));
+    assert_null(setup_mirror_obstacle(&facts, ready_find_stream(&facts.inventory, "APP", "R")));
 }
 
 static void a_copy_without_its_mirror_is_continued(void **state)
@@ -290,7 +306,8 @@ int main(void)
         TEST(an_unmarked_mirror_is_changed_only_if_it_is_adopted),
         TEST(a_quiet_mirror_is_replaced_only_for_the_teams_reads),
         TEST(a_teams_own_kind_and_a_mirror_in_use_stay),
-        TEST(a_queues_mirror_without_a_window_is_replaced_and_never_quiet),
+        TEST(a_queues_mirror_yields_to_a_copy_whatever_its_name_and_place),
+        TEST(without_kept_names_a_queue_gets_a_mirror_only_if_its_owner_accepts_one),
         TEST(a_copy_without_its_mirror_is_continued),
         TEST(a_stream_is_deleted_only_when_the_other_is_as_good),
         TEST(a_full_mirror_that_has_refused_messages_is_replaced_once),

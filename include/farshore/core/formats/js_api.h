@@ -67,9 +67,7 @@
 #define JS_SNAPSHOT_ACK "$JS.SNAPSHOT.ACK."
 #define JS_RESTORE_CHUNK "$JS.SNAPSHOT.RESTORE."
 
-#define JS_STREAM_ADVISORY "$JS.EVENT.ADVISORY.STREAM."            /* the event and the stream */
-#define JS_CONSUMER_CREATED "$JS.EVENT.ADVISORY.CONSUMER.CREATED." /* the stream and the consumer */
-#define JS_CONSUMER_DELETED "$JS.EVENT.ADVISORY.CONSUMER.DELETED."
+#define JS_STREAM_ADVISORY "$JS.EVENT.ADVISORY.STREAM." /* the event and the stream */
 
 /* Mirrors get their messages on a subject with one more token. */
 #define JS_MIRROR_DELIVERY "$JS.M."

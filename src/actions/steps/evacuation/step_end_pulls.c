@@ -17,7 +17,7 @@
 #include "actions/steps/step_each.h"
 #include "farshore/base/number.h"
 #include "farshore/core/formats/ephemeral.h"
-#include "farshore/core/formats/queue_hold.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/util/edit.h"
 #include "farshore/core/util/small_json.h"

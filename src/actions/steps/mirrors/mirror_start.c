@@ -10,13 +10,10 @@
 #include "farshore/actions/mirror_direct.h"
 #include "farshore/base/clock.h"
 #include "farshore/base/number.h"
-#include "farshore/core/formats/queue_window.h"
-#include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/scaling.h"
 #include "farshore/core/util/edit.h"
 
-bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum mirror_start *start,
-                         bool *takes_window)
+bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum mirror_start *start)
 {
     API_REPLY(reply);
     enum step_check checked = step_query_expected(ctx, &reply);
@@ -24,12 +21,6 @@ bool step_query_mirrored(struct step_ctx *ctx, struct stream_state *state, enum 
     bool is_read = checked == STEP_CHECK_YES && info.has_state;
     if (is_read) {
         *state = info.state;
-    }
-    if (takes_window != NULL) {
-        *takes_window = queue_takes_window(&info.config) && !step_is_across_domains(ctx) &&
-                        !stream_config_of_text(ctx->step->body).removes_acked &&
-                        !stream_config_of_text(ctx->step->body).is_queue_copy &&
-                        !rehearsal_is_stream(ctx->step->stream);
     }
     *start = state->first_seq > 1 ? MIRROR_STARTS_SINGLE : MIRROR_STARTS_WHOLE;
     if (mirror_direct_fails_alone(info.config.raw) || step_has_planned(ctx, PLAN_STARTS_WHOLE)) {

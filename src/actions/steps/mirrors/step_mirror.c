@@ -11,14 +11,13 @@
 #include <string.h>
 
 #include "actions/steps/step.h"
+#include "farshore/actions/job_copier.h"
 #include "farshore/actions/mirror_link.h"
 #include "farshore/actions/pair_store.h"
-#include "farshore/actions/queue_consumers.h"
 #include "farshore/base/duration.h"
 #include "farshore/base/wait.h"
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/promoted.h"
-#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/edit.h"
 
@@ -145,17 +144,9 @@ static enum fs_status send_create(struct step_ctx *ctx, struct api_reply *reply,
 
 enum fs_status step_create_mirror(struct step_ctx *ctx, struct api_reply *reply, struct err *err)
 {
-    struct json_span config = json_span_text(ctx->body);
-    const char *region = ctx->step->region;
-    TEXT_BUF(unchanged);
-    if (queue_has_window(config) || stream_config_of(config).is_queue_copy) {
-        TRY(queue_consumers_prepare(ctx->api, &ctx->right, region, config, &unchanged, err));
-    }
-    TRY(send_create(ctx, reply, err));
-    if (reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NAME_IN_USE) {
-        (void)queue_consumers_remove(ctx->api, &ctx->right, region, config, NULL);
-    }
-    return ST_OK;
+    TRY(job_copier_create_pages(ctx->api, &ctx->right, ctx->step->region, json_span_text(ctx->body),
+                                err));
+    return send_create(ctx, reply, err);
 }
 
 /* True if the promoted stream's server is older than 2.10, which added `ts` to a stream's info. */
@@ -245,7 +236,7 @@ static enum fs_status create_and_scale(struct step_ctx *ctx, bool is_there, stru
     if (is_there) {
         return add_replicas(ctx, reply, err);
     }
-    if (step_query_mirrored(ctx, &successor, &start, NULL) && start == MIRROR_STARTS_WHOLE) {
+    if (step_query_mirrored(ctx, &successor, &start) && start == MIRROR_STARTS_WHOLE) {
         return step_create_mirror(ctx, reply, err);
     }
     TRY(create_single(ctx, reply, err));

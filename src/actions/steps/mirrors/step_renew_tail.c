@@ -108,15 +108,7 @@ static enum fs_status create_new(struct step_ctx *ctx, uint64_t start_seq, struc
     tail_mirror_put_config(&spec, &config);
     TRY(strbuf_check(&config, err));
     TRY(auto_mark_put(json_span_buf(&config), &marked, err));
-    strbuf_reset(&config);
-    TRY(queue_consumers_prepare(ctx->api, &ctx->right, ctx->step->region, json_span_buf(&marked),
-                                &config, err));
-    TRY(step_send_body(ctx, config.text, reply, err));
-    if (reply->outcome == OUTCOME_REFUSED && reply->code != JS_ERR_NAME_IN_USE) {
-        (void)queue_consumers_remove(ctx->api, &ctx->right, ctx->step->region,
-                                     json_span_buf(&config), NULL);
-    }
-    return ST_OK;
+    return step_send_body(ctx, marked.text, reply, err);
 }
 
 static enum fs_status execute_renew(struct step_ctx *ctx, struct api_reply *reply, struct err *err)

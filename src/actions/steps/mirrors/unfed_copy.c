@@ -9,28 +9,6 @@
 #include "farshore/actions/job_copier.h"
 #include "farshore/base/clock.h"
 
-static void copier_end(struct job_copier **copier)
-{
-    job_copier_close(*copier);
-}
-
-static enum fs_status feed(const struct copier_round *round, struct err *err)
-{
-    AUTO(copier_end) struct job_copier *copier = job_copier_open();
-    enum copier_state state = COPIER_BEHIND;
-    if (copier == NULL) {
-        return err_no_memory(err);
-    }
-    TRY(job_copier_take_round(copier, round, &state, err)); /* which reads all pages */
-    for (int64_t until_ns = clock_mono_ns() + NS_PER_S;
-         state == COPIER_BEHIND && clock_mono_ns() < until_ns;) {
-        TRY(job_copier_take_round(copier, round, &state, err));
-    }
-    return state == COPIER_NO_SPACE
-               ? err_set(err, ST_FULL, "its pages have used their share of the free space")
-               : ST_OK;
-}
-
 void unfed_copy_attend(struct step_ctx *ctx, struct unfed_copy *self, const char *queue,
                        const struct stream_info *copy, int64_t delay_ns)
 {
@@ -51,7 +29,8 @@ void unfed_copy_attend(struct step_ctx *ctx, struct unfed_copy *self, const char
                                        .copy = name,
                                        .region = ctx->step->region,
                                        .free_bytes = -1};
-    if (feed(&round, &err) != ST_OK) {
+    AUTO(job_copier_close_at) struct job_copier *copier = job_copier_open();
+    if (copier != NULL && job_copier_catch_up(copier, &round, &err) != ST_OK) {
         step_note(ctx, "%.200s gets no new jobs: %.250s", name, err.text);
     }
 }

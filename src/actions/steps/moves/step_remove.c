@@ -24,7 +24,7 @@
 #include "farshore/base/clock.h"
 #include "farshore/core/formats/ephemeral.h"
 #include "farshore/core/formats/js_api.h"
-#include "farshore/core/formats/queue_hold.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/health/view_subjects.h"

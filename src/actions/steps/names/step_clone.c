@@ -31,7 +31,6 @@
 #include "farshore/core/formats/js_errors.h"
 #include "farshore/core/formats/move_copy.h"
 #include "farshore/core/formats/queue_copy.h"
-#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/reduced_mirror.h"
 #include "farshore/core/formats/rehearsal.h"
 #include "farshore/core/formats/scaling.h"
@@ -60,7 +59,6 @@ struct step_clone {
     struct stream_state origin;    /* as the last check has read it, if has_origin */
     bool has_origin;
     enum mirror_start start; /* likewise */
-    bool has_window;         /* likewise, or as the existing mirror has it */
     uint64_t replica_lag;    /* the sum of its followers' lags, which last fell at replica_ns */
     int64_t replica_ns;
     uint64_t origin_holes; /* when the clone was created */
@@ -199,14 +197,6 @@ static enum fs_status put_config(const struct step_ctx *ctx, uint64_t first_seq,
         strbuf_init(&body, alloc_heap());
         TRY(reduced_put(json_span_buf(&full), state_of(ctx)->max_bytes, &body, err));
     }
-    enum fs_status status = ST_OK;
-    if (state_of(ctx)->has_window && first_seq <= 1) {
-        AUTO(strbuf_destroy) struct strbuf plain = body;
-        strbuf_init(&body, alloc_heap());
-        status = queue_put_window(json_span_buf(&plain), &body, err);
-        edits[0] = edits[--count];
-    }
-    TRY(status);
     return edit_object(body.text, body.length, edits, count, out, err);
 }
 
@@ -353,7 +343,7 @@ static bool is_replicated(struct step_ctx *ctx, const struct stream_info *info)
 static void read_origin(struct step_ctx *ctx)
 {
     struct step_clone *seen = state_of(ctx);
-    seen->has_origin = step_query_mirrored(ctx, &seen->origin, &seen->start, &seen->has_window);
+    seen->has_origin = step_query_mirrored(ctx, &seen->origin, &seen->start);
 }
 
 static enum step_check query_side(struct step_ctx *ctx, size_t side, void *info)
@@ -626,8 +616,7 @@ static enum fs_status prepare(struct step_ctx *ctx, uint64_t *first_seq, bool *i
     struct stream_state origin = state_of(ctx)->origin;
     enum mirror_start start = state_of(ctx)->start;
     if (!read_first_seq(ctx, first_seq) ||
-        (!state_of(ctx)->has_origin &&
-         !step_query_mirrored(ctx, &origin, &start, &state_of(ctx)->has_window))) {
+        (!state_of(ctx)->has_origin && !step_query_mirrored(ctx, &origin, &start))) {
         return err_set(err, ST_TIMEOUT, "%.255s did not respond: %.200s", ctx->step->expect,
                        ctx->text);
     }
@@ -779,7 +768,6 @@ static enum fs_status continue_existing(struct step_ctx *ctx, const struct api_r
     if (info.config.num_replicas < planned_replicas(ctx)) {
         /* With its sign: a stream without a limit must not get the planned one. */
         (void)json_get_i64(info.config.raw, "max_bytes", &state_of(ctx)->max_bytes);
-        state_of(ctx)->has_window = queue_has_window(info.config.raw);
         return grow(ctx, info.config.mirror.opt_start_seq, reply, err);
     }
     reply->outcome = OUTCOME_OK;

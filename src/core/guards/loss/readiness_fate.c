@@ -122,6 +122,11 @@ void ready_explain_fate(struct ready_ctx *ctx, const struct stream_fate *fate,
     bool copies_queues = strategy_erases_origins(ctx->strategy) && !ready_is_before(ctx, 2, 15);
     if (is_unmirrored && shares_names && mqtt_is_stream(fate->stream)) {
         explain_mqtt(ctx, fate);
+    } else if (is_unmirrored && shares_names && !copies_queues && origin != NULL &&
+               origin->hazard.config != NULL && origin->hazard.why == NULL) {
+        ctx->cause =
+            (struct ready_cause){.consequence = consequences[reason],
+                                 .fix = QUEUE_NAMES_FIX ", and run `farshore setup --mirrors`"};
     } else if (is_unmirrored && origin != NULL && origin->hazard.why != NULL && !copies_queues) {
         explain_queue(ctx, fate, origin);
     } else if (reason == FATE_ORIGIN_DELETED) {

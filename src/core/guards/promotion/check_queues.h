@@ -1,5 +1,5 @@
 /*
- * check_queues.h - the part of the check `retention` that judges what a queue has for its copies.
+ * check_queues.h - the part of the check `retention` that finds the mirrors of queues that could have a copy.
  */
 #ifndef FARSHORE_CORE_CHECK_QUEUES_H
 #define FARSHORE_CORE_CHECK_QUEUES_H

@@ -6,9 +6,10 @@
 #include <string.h>
 
 #include "core/health/judge.h"
+#include "core/util/versions.h"
 #include "farshore/core/formats/counters.h"
 #include "farshore/core/formats/mqtt.h"
-#include "farshore/core/formats/queue_window.h"
+#include "farshore/core/formats/queue_mirror.h"
 #include "farshore/core/formats/stream_info.h"
 #include "farshore/core/util/stream_ref.h"
 #include "farshore/core/util/wide.h"
@@ -51,18 +52,20 @@ static enum empty_choice find_choice(const struct model *model, const struct fat
     return is_given_up ? EMPTY_FOR_MQTT : EMPTY_NOT_CHOSEN;
 }
 
-/* Its jobs count with at least the size that setup assumes, which may have seen the queue without any. */
+/* From 2.15 on, a queue of any size can have a copy. */
 static bool is_small_queue(const struct model *model, const struct stream_row *row,
                            const char *config, const struct stream_fate *fate)
 {
     if (row == NULL || !row->traits.is_work_queue || fate->action != FATE_LOSE ||
-        fate->other_mirror != NULL || fate->is_loss_accepted || model_is_across_domains(model)) {
+        fate->other_mirror != NULL || fate->is_loss_accepted || model_is_across_domains(model) ||
+        versions_all_from(model, ROW_NONE, 2, 15, 0) == TRI_YES) {
         return false;
     }
     const struct stream_config queue = stream_config_of_text(config);
-    return queue_is_too_small(
-        &queue, queue_flow_of_queue(&queue, row->last_seq, row->created_ns, row->last_ts_ns),
-        wide_later(wide_scale(row->bytes, 1, row->msgs), QUEUE_ASSUMED_JOB_BYTES));
+    bool is_used = row->created_ns > 0 && row->last_ts_ns > 0;
+    return queue_is_too_small(&queue, is_used ? row->last_seq : 0,
+                              wide_minus(row->last_ts_ns, row->created_ns),
+                              wide_scale(row->bytes, 1, row->msgs));
 }
 
 /* A promoted mirror in memory cannot count, and a mirror keeps the handshakes that its origin has deleted. */

@@ -1,6 +1,5 @@
 /*
- * taken_jobs.h - ALARM_JOBS_TAKEN: a mirror removes the jobs of a work queue that no consumer covers,
- * unless the queue's hold is armed (core/formats/queue_hold.h).
+ * taken_jobs.h - ALARM_JOBS_TAKEN: a mirror removes the jobs of a work queue that no consumer covers.
  *
  * The alarm outlasts its cause until it is acknowledged, because those jobs stay out of the queue.
  */
@@ -13,19 +12,9 @@
 const struct stream_row *taken_jobs_holder(const struct model *model,
                                            const struct stream_row *queue);
 
-/* A release is running, or its audit is. The alarm may yet claim any job that the queue has removed. */
-bool taken_jobs_is_undecided(const struct model *model, const struct stream_row *queue);
-
 /* A consumer is reported with this creation time. Call it before the row takes the report. */
 void taken_jobs_note_consumer(struct model *model, const struct consumer_row *row,
                               int64_t created_ns);
-
-/* The queue's hold is reported with this ack floor. created_ns is 0 if unknown. */
-void taken_jobs_note_hold(const struct model *model, struct stream_row *queue, uint64_t ack_floor,
-                          int64_t created_ns);
-
-/* The floors that the next observer needs to find a release that was not watched; NULL none. */
-const char *taken_jobs_baseline(const struct stream_row *queue);
 
 /* Take over what another process has seen. */
 void taken_jobs_inherit(struct model *model, struct stream_row *queue,

@@ -507,8 +507,11 @@ void plan_prepare_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
 {
     stream->lack = lack_of_relocation(ctx, stream);
     if (stream->lack == NULL && must_detach(ctx, stream)) {
-        bool is_new = plan_gives_first_mirror(stream);
-        stream->lack = lack_of_detaching(ctx, stream);
+        bool is_new = plan_gives_first_mirror(stream) && has_real_mirror(ctx, stream);
+        stream->lack = has_real_mirror(ctx, stream) && plan_servers_have(ctx, 15)
+                           ? JOIN(ctx->plan, DETACH_REASON ": first replace ", stream->mirror,
+                                  " with a copy, by `farshore setup --mirrors`")
+                           : lack_of_detaching(ctx, stream);
         stream->is_detached = stream->lack == NULL && has_real_mirror(ctx, stream) && !is_new;
         stream->uncopied = is_new ? DETACH_REASON : NULL;
     }
@@ -886,7 +889,11 @@ static void add_copied_move(struct plan_ctx *ctx, const struct plan_stream *stre
 {
     struct plan *plan = ctx->plan;
     const char *primary = plan_next_primary(plan), *standby = plan_next_standby(plan);
+    const char *tail = tail_in_record(plan, stream);
     char other[STREAM_NAME_BYTES];
+    if (tail != NULL) { /* the queue had a mirror when it failed over */
+        add_delete_mirror(ctx, stream, "delete-tail", tail);
+    }
     if (is_placed_in(pair->mirror, standby)) {
         add_filled_copy(ctx, stream, pair, "copy", stream->mirror);
         add_origin_move(ctx, stream, pair, primary);

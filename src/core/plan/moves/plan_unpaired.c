@@ -29,8 +29,8 @@
 #include "farshore/base/array.h"
 #include "farshore/core/formats/canary.h"
 #include "farshore/core/formats/mqtt.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/queue_mirror.h"
-#include "farshore/core/formats/queue_window.h"
 #include "farshore/core/formats/tail_mirror.h"
 #include "farshore/core/formats/tail_record.h"
 #include "farshore/core/plan/mirror_config.h"
@@ -132,6 +132,11 @@ static bool is_queue(const struct plan_stream *stream)
     return text_equal(stream->retention, "workqueue") || text_equal(stream->retention, "interest");
 }
 
+static bool gets_copy(const struct search *search, const struct plan_stream *stream)
+{
+    return is_queue(stream) && !search->is_apart && plan_servers_have(search->ctx, 15);
+}
+
 /* The mirror is created where it ends, unless the writes can reach the other region only through it. */
 static uint32_t region_of_new_mirror(const struct search *search)
 {
@@ -148,6 +153,7 @@ static const char *new_mirror_config(const struct search *search, const struct p
                                      .api = plan_api_prefix(ctx, name_at(search, search->here)),
                                      .cluster = name_at(search, region),
                                      .servers = (uint64_t)plan_count_servers(ctx->model, region),
+                                     .is_queue_copy = gets_copy(search, stream),
                                      .may_be_quiet =
                                          plan_has_quiet_mirror(ctx->model, row->account)};
     struct strbuf text;
@@ -155,7 +161,9 @@ static const char *new_mirror_config(const struct search *search, const struct p
     ctx->plan->has_failed = mirror_put_config(&spec, &text, NULL) != ST_OK || ctx->plan->has_failed;
     const char *config = plan_keep_end(ctx->plan, &text);
     bool is_promoted = search->moves && search->is_apart;
-    return is_queue(stream) && !is_promoted ? limit_queue_mirror(ctx->plan, row, config) : config;
+    return is_queue(stream) && !is_promoted && !spec.is_queue_copy
+               ? limit_queue_mirror(ctx->plan, row, config)
+               : config;
 }
 
 /* ---- obstacles ---- */
@@ -170,18 +178,6 @@ static struct plan_stream forward_pair(const struct search *search,
     return pair;
 }
 
-static bool is_too_small(const struct search *search, const struct plan_stream *pair,
-                         const char *raw)
-{
-    const struct stream_row *row = plan_origin_of(search->ctx->model, pair);
-    const struct stream_config config = stream_config_of_text(raw);
-    return row != NULL && !search->is_apart && search->ctx->request->stream_count == 0 &&
-           queue_is_too_small(
-               &config,
-               queue_flow_of_queue(&config, row->last_seq, row->created_ns, row->last_ts_ns),
-               wide_scale(row->bytes, 1, row->msgs));
-}
-
 /* An operator who names the queue accepts a mirror that can only block a client. */
 static const char *find_queue_obstacle(const struct search *search, const struct plan_stream *pair,
                                        const char *config)
@@ -194,9 +190,6 @@ static const char *find_queue_obstacle(const struct search *search, const struct
     const struct queue_hazard hazard =
         queue_mirror_hazard(json_span_text(config), json_span_text(plan_list_consumers(ctx, pair)),
                             lowest, highest, is_unclustered);
-    if (hazard.why == NULL && is_too_small(search, pair, config)) {
-        return "it gets no mirror, because it is " QUEUE_TOO_SMALL;
-    }
     return hazard.why != NULL && (hazard.loses_messages || ctx->request->stream_count == 0)
                ? JOIN(ctx->plan, "it gets no mirror, because it is ", hazard.why)
                : NULL;
@@ -221,7 +214,8 @@ static const char *find_mirror_obstacle(struct search *search, const struct plan
                           "with --from ", region, " and --streams")
                    : JOIN(ctx->plan, "another stream has the name ", pair.mirror);
     }
-    const char *obstacle = find_queue_obstacle(search, &pair, raws->own);
+    const char *obstacle =
+        gets_copy(search, stream) ? NULL : find_queue_obstacle(search, &pair, raws->own);
     return obstacle != NULL
                ? obstacle
                : plan_obstacle_of_new_mirror(ctx, &pair, raws, region, &search->budget);
@@ -338,10 +332,12 @@ static const char *add_stream(struct search *search, const struct stream_row *ro
     raws.own = raws.now;
     raws.copy = mirror != NULL ? plan_keep(plan, mirror->raw_config)
                                : new_mirror_config(search, stream, row);
-    describe_pair(search, stream,
-                  mirror != NULL ? plan_keep(plan, mirror->stream)
-                                 : JOIN(plan, row->stream, search->is_apart ? "" : MIRROR_SUFFIX),
-                  &raws);
+    const char *suffix = search->is_apart            ? ""
+                         : gets_copy(search, stream) ? COPY_SUFFIX
+                                                     : MIRROR_SUFFIX;
+    describe_pair(
+        search, stream,
+        mirror != NULL ? plan_keep(plan, mirror->stream) : JOIN(plan, row->stream, suffix), &raws);
     stream->is_partial = mirror != NULL && ctx->model->mirrors[mirror->mirror].is_partial;
     const char *obstacle = plan_pair(search, stream, &raws);
     plan->stream_count -= obstacle != NULL ? 1 : 0;

@@ -257,12 +257,13 @@ static struct plan_step *add_copy(struct plan_ctx *ctx, const struct plan_stream
     return step;
 }
 
-/* The server's count for a queue includes its hold, and a window for each of its copies. */
+/* The server's count for a queue includes a consumer for each of its mirrors. */
 static int64_t count_readers(const struct model *model, const struct stream_row *row)
 {
-    int64_t count = row->consumers - (row->taken.hold_at_ns != 0 ? 1 : 0), listed = 0;
+    int64_t count = row->consumers, listed = 0;
     for (uint32_t m = row->first_mirror; m != ROW_NONE; m = model->mirrors[m].sibling) {
-        count -= row->traits.drops_consumed ? 1 : 0;
+        const struct stream_row *mirror = &model->streams[model->mirrors[m].stream];
+        count -= row->traits.drops_consumed && !mirror->traits.is_queue_copy ? 1 : 0;
     }
     for (uint32_t i = row->first_consumer; i != ROW_NONE; i = model->consumers[i].next) {
         listed++;

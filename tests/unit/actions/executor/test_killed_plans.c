@@ -686,6 +686,9 @@ static void begin(uint64_t seed, bool with_names, size_t kind_count)
     max_gap = sim_one_in(2) ? 100000 : 0;
     for (unsigned i = 0; i < SIM_APPLICATIONS; i++) {
         create_application(i, kind_count);
+        if (sim_find(sim.applications[i].name)->view.removes_acked) {
+            world.version = "2.14.3"; /* on later servers, a mirrored queue does not move */
+        }
     }
     for (int second = 0; second < 4; second++) {
         write_to_all(4);

@@ -149,6 +149,8 @@ static void a_config_that_the_plan_would_query_is_no_obstacle(void **state)
 static void a_failback_that_cannot_run_gives_way_to_a_demote(void **state)
 {
     (void)state;
+    world.version = "2.14.3"; /* later servers give a queue a copy */
+    world_round(&world);
     keep_names();
     fail_over_and_return();
     streams[RECLAIMED].more = WORK_QUEUE;

@@ -111,6 +111,8 @@ static void a_switchover_sends_each_replica_both_ways_and_a_failback_one_way(voi
 static void the_mirrors_of_a_queue_cross_the_link_once_each(void **state)
 {
     (void)state;
+    world.version = "2.14.3"; /* later servers give a queue a copy */
+    world_round(&world);
     put_pair("A", RG1, 100 * MB, ",\"retention\":\"workqueue\"");
     make(VERB_SWITCHOVER, (struct link_settings){0});
     expect_step("move-copy.A", "rg1", 100 * MB);

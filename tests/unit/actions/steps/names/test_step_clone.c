@@ -85,7 +85,7 @@ static enum mirror_start start_for(const char *info)
     struct stream_state origin = {0};
     enum mirror_start start = MIRROR_STARTS_WHOLE;
     origin_info = info;
-    assert_true(step_query_mirrored(&(struct step_ctx){.step = &step}, &origin, &start, NULL));
+    assert_true(step_query_mirrored(&(struct step_ctx){.step = &step}, &origin, &start));
     origin_info = NULL;
     return start;
 }

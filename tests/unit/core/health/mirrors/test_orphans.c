@@ -9,9 +9,7 @@
 #include "farshore/core/events/handover.h"
 #include "farshore/core/formats/orphan.h"
 #include "farshore/core/formats/queue_floors.h"
-#include "farshore/core/formats/queue_hold.h"
 #include "farshore/core/health/fate.h"
-#include "farshore/core/health/hold_keeper.h"
 #include "farshore/core/health/view_orphans.h"
 #include "farshore/core/plan/plan.h"
 #include "farshore/core/problems/problem.h"
@@ -325,121 +323,21 @@ static void taken_jobs_are_critical_until_they_are_acknowledged(void **state)
     assert_int_equal(alarms().all, 0);
 }
 
-static void post_hold(struct hold_position position)
+static void nothing_is_erased_from_the_mirror_of_a_queue_that_could_have_a_copy(void **)
 {
-    struct event event = {.type = EVT_CONSUMER,
-                          .u.consumer = {.server = "rg1-n1",
-                                         .cluster = "rg1",
-                                         .account = "APP",
-                                         .stream = "ORDERS",
-                                         .consumer = QUEUE_HOLD,
-                                         .ack_seq = queue_hold_seq(position) - 1}};
-    world_post(&world, &event);
-}
-
-static void pass_with_hold(struct hold_position position, unsigned seconds)
-{
-    for (; seconds > 0; seconds--) {
-        post_hold(position);
-        pass(1);
-    }
-}
-
-static void release_with_hold(bool may_have_missed)
-{
-    begin_queue("{\"ack_policy\":\"explicit\"}");
-    streams[ORIGIN].consumer = NULL;
-    streams[ORIGIN].seq = streams[MIRROR].seq = 127;
-    pass_with_hold((struct hold_position){.is_armed = true}, 40);
-    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
-    streams[ORIGIN].consumer = "new";
-    pass_with_hold(
-        (struct hold_position){.may_have_missed = may_have_missed, .parked_ns = world.at_ns}, 40);
-}
-
-static void a_release_under_the_hold_is_no_alarm(void **state)
-{
-    (void)state;
-    release_with_hold(false);
-    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
-    assert_int_equal(view_kept_consumers(world.model), 1);
-}
-
-static void a_hold_that_was_armed_too_late_is_an_alarm(void **state)
-{
-    (void)state;
-    release_with_hold(true);
-    assert_int_equal(alarms().first[ALARM_JOBS_TAKEN].from_seq, 108);
-    acknowledge();
-    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
-}
-
-static void a_mirror_that_has_taken_jobs_is_not_offered_for_erasing(void **state)
-{
-    (void)state;
     streams[MIRROR].more = ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\"}";
-    release_with_hold(true);
-    streams[ORIGIN].removed = 120;
-    pass(2);
-    assert_false(has_surplus(NULL));
-    acknowledge();
+    streams[ORIGIN].removed = 100;
+    pass(5);
     assert_true(has_surplus(NULL));
-}
-
-static void nothing_is_erased_or_renewed_until_a_release_is_audited(void **state)
-{
-    (void)state;
-    streams[MIRROR].more = ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\"}";
     begin_queue("{\"ack_policy\":\"explicit\"}");
-    pass_with_hold((struct hold_position){0}, 10);
-    streams[ORIGIN].consumer = NULL;
-    streams[ORIGIN].seq = streams[MIRROR].seq = 127;
-    streams[ORIGIN].removed = 120;
-    pass_with_hold((struct hold_position){.is_armed = true}, 40);
+    assert_int_equal(alarms().all, 0);
     assert_false(has_surplus(NULL));
-    streams[ORIGIN].consumer = "new";
-    pass_with_hold((struct hold_position){.is_unaudited = true, .parked_ns = world.at_ns}, 40);
-    assert_false(has_surplus(NULL));
-    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
-    pass_with_hold((struct hold_position){.may_have_missed = true, .parked_ns = world.at_ns}, 5);
-    assert_int_equal(alarms().first[ALARM_JOBS_TAKEN].from_seq, 108);
-}
-
-static void a_parked_hold_covers_no_subject(void **state)
-{
-    (void)state;
-    begin_queue("{\"ack_policy\":\"explicit\"}");
-    streams[ORIGIN].consumer = NULL;
-    pass_with_hold((struct hold_position){0}, 12);
-    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 1);
-}
-
-/* An observer would take it for a release that it has missed, and the queue's old gaps for taken jobs. */
-static void a_hold_that_its_creator_has_yet_to_park_is_not_armed(void **state)
-{
-    struct held_queue held;
-    (void)state;
-    begin_queue("{\"ack_policy\":\"explicit\"}");
-    struct event event = {.type = EVT_CONSUMER,
-                          .u.consumer = {.server = "rg1-n1",
-                                         .cluster = "rg1",
-                                         .account = "APP",
-                                         .stream = "ORDERS",
-                                         .consumer = QUEUE_HOLD,
-                                         .created_ns = world.at_ns}};
-    world_post(&world, &event);
-    assert_false(view_held_queue(world.model, &(size_t){0}, &held));
-    pass(11);
-    world_post(&world, &event);
-    assert_true(view_held_queue(world.model, &(size_t){0}, &held));
-    assert_true(held.hold.is_armed);
 }
 
 /* The consumers of orders.a and orders.b. One that was never created does not exist. */
 static struct worker {
     int64_t created_ns;
     uint64_t ack_seq;
-    const char *name; /* NULL: a or b */
 } workers[2];
 
 static void pass_with_workers(unsigned seconds)
@@ -454,10 +352,7 @@ static void pass_with_workers(unsigned seconds)
                                                  .cluster = "rg1",
                                                  .account = "APP",
                                                  .stream = "ORDERS",
-                                                 .consumer = workers[i].name != NULL
-                                                                 ? workers[i].name
-                                                             : i == 0 ? "a"
-                                                                      : "b",
+                                                 .consumer = i == 0 ? "a" : "b",
                                                  .is_leader = true,
                                                  .created_ns = workers[i].created_ns,
                                                  .ack_seq = workers[i].ack_seq,
@@ -475,8 +370,8 @@ static void begin_workers(uint64_t floor_a, uint64_t floor_b)
 {
     streams[ORIGIN].consumer = NULL;
     streams[ORIGIN].subjects = "orders.a\",\"orders.b";
-    workers[0] = (struct worker){world.at_ns, floor_a, NULL};
-    workers[1] = (struct worker){world.at_ns, floor_b, NULL};
+    workers[0] = (struct worker){world.at_ns, floor_a};
+    workers[1] = (struct worker){world.at_ns, floor_b};
     pass_with_workers(20);
     streams[ORIGIN].more = ",\"retention\":\"workqueue\"";
     pass_with_workers(3);
@@ -485,7 +380,7 @@ static void begin_workers(uint64_t floor_a, uint64_t floor_b)
 
 static void recreate_worker(size_t index, uint64_t floor)
 {
-    workers[index] = (struct worker){world.at_ns, floor, NULL};
+    workers[index] = (struct worker){world.at_ns, floor};
     pass_with_workers(3);
 }
 
@@ -546,169 +441,6 @@ static void a_subject_that_never_had_a_consumer_has_no_floor(void **state)
                                    "orders.c", &floor));
 }
 
-/* ---- a release that no observer watched ---- */
-
-static struct {
-    struct evt_past_stream queue;
-    char floors[1024];
-} saved;
-
-static void save_queue(void *context, const struct event *event)
-{
-    const struct evt_past_stream *past = &event->u.past_stream;
-    (void)context;
-    if (event->type == EVT_PAST_STREAM && strcmp(past->stream, "ORDERS") == 0) {
-        (void)snprintf(saved.floors, sizeof(saved.floors), "%s",
-                       past->taken_floors != NULL ? past->taken_floors : "");
-        saved.queue = (struct evt_past_stream){.account = "APP",
-                                               .stream = "ORDERS",
-                                               .cluster = "rg1",
-                                               .age_ns = NS_PER_MINUTE,
-                                               .config_age_ns = -1,
-                                               .created_ns = past->created_ns,
-                                               .last_seq = past->last_seq,
-                                               .taken_at_ns = past->taken_at_ns,
-                                               .taken_after_seq = past->taken_after_seq,
-                                               .taken_floors = saved.floors};
-    }
-}
-
-static void watch(int64_t parked_ns, unsigned seconds)
-{
-    for (; seconds > 0; seconds--) {
-        pass_with_workers(1);
-        post_hold((struct hold_position){.parked_ns = parked_ns});
-    }
-}
-
-static void stop_observer(void)
-{
-    hand_over_emit(world.model, HAND_OVER_STREAMS, &(struct event_sink){.put = save_queue});
-    world.at_ns += NS_PER_MINUTE;
-    start_later();
-}
-
-static void read_saved_state(void)
-{
-    world_post(&world, &(struct event){.type = EVT_PAST_STREAM, .u.past_stream = saved.queue});
-}
-
-/* The consumer of orders.a is replaced while no observer runs. */
-static void release_unwatched(const char *name, uint64_t last_seq)
-{
-    begin_workers(90, 100);
-    watch(0, 10);
-    stop_observer();
-    workers[0] = (struct worker){world.at_ns - 10 * NS_PER_S, last_seq, name};
-    streams[ORIGIN].seq = streams[MIRROR].seq = last_seq;
-}
-
-static void the_next_observer_finds_an_unwatched_release(void **state)
-{
-    (void)state;
-    release_unwatched(NULL, 200);
-    read_saved_state();
-    watch(0, 5);
-    assert_floors(91, 90, 100);
-    recreate_worker(0, 200);
-    watch(0, 3);
-    assert_floors(91, 90, 100);
-    acknowledge();
-    read_saved_state();
-    watch(0, 5);
-    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
-}
-
-static void a_renamed_consumer_is_found_even_if_the_state_is_read_late(void **state)
-{
-    (void)state;
-    release_unwatched("a2", 200);
-    watch(0, 10);
-    read_saved_state();
-    watch(0, 2);
-    assert_floors(91, 90, 100);
-}
-
-static void an_observer_that_stops_at_once_passes_the_floors_on(void **state)
-{
-    (void)state;
-    release_unwatched(NULL, 200);
-    read_saved_state();
-    stop_observer();
-    read_saved_state();
-    watch(0, 5);
-    assert_floors(91, 90, 100);
-}
-
-static void assert_no_alarm_after_start(int64_t parked_ns)
-{
-    read_saved_state();
-    watch(parked_ns, 10);
-    streams[ORIGIN].seq = streams[MIRROR].seq = 300;
-    watch(parked_ns, 10);
-    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
-}
-
-static void only_an_acknowledgement_after_the_alarm_ends_it(void **state)
-{
-    (void)state;
-    release_unwatched(NULL, 200);
-    acknowledge();
-    read_saved_state();
-    watch(0, 5);
-    assert_floors(91, 90, 100);
-    stop_observer();
-    acknowledge();
-    assert_no_alarm_after_start(0);
-}
-
-/* The servers' periodic check removes them, long after the mirror's acknowledgement. */
-static void an_unwatched_release_with_waiting_jobs_is_an_alarm(void **state)
-{
-    (void)state;
-    release_unwatched(NULL, 107);
-    read_saved_state();
-    watch(0, 5);
-    assert_floors(91, 90, 100);
-}
-
-static void an_unwatched_release_without_a_job_is_no_alarm(void **state)
-{
-    (void)state;
-    streams[ORIGIN].removed = 107;
-    release_unwatched(NULL, 107);
-    assert_no_alarm_after_start(0);
-}
-
-static void a_release_that_another_observer_held_is_no_alarm(void **state)
-{
-    (void)state;
-    release_unwatched(NULL, 200);
-    assert_no_alarm_after_start(workers[0].created_ns + NS_PER_S);
-}
-
-static void the_consumers_of_a_moved_queue_are_no_release(void **state)
-{
-    (void)state;
-    release_unwatched(NULL, 200);
-    streams[ORIGIN].created_ns = workers[0].created_ns - NS_PER_S;
-    assert_no_alarm_after_start(0);
-}
-
-static void a_consumer_for_a_new_subject_is_no_release(void **state)
-{
-    (void)state;
-    begin_workers(90, 107);
-    streams[ORIGIN].subjects = "orders.a";
-    workers[1].created_ns = 0;
-    watch(0, 10);
-    stop_observer();
-    streams[ORIGIN].subjects = "orders.a\",\"orders.b";
-    streams[ORIGIN].seq = streams[MIRROR].seq = 200;
-    workers[1].created_ns = world.at_ns - 10 * NS_PER_S;
-    assert_no_alarm_after_start(0);
-}
-
 static void a_run_may_delete_a_queues_consumers(void **state)
 {
     (void)state;
@@ -728,53 +460,6 @@ static void list_consumers_once(unsigned seconds)
     pass(1);
     is_polling_configs = false;
     pass(seconds - 1);
-}
-
-/* A list is taken between the delete of the consumer and the arming of the hold. */
-static void list_before_arming(void)
-{
-    streams[MIRROR].more = ",\"mirror\":{},\"metadata\":{\"farshore.auto\":\"true\"}";
-    streams[ORIGIN].leader = 2; /* it lists last, so one omission counts */
-    begin_queue(DURABLE);
-    pass_with_hold((struct hold_position){0}, 10);
-    streams[ORIGIN].consumer = NULL;
-    streams[ORIGIN].seq = streams[MIRROR].seq = 127;
-    streams[ORIGIN].removed = 120;
-    post_hold((struct hold_position){0});
-    list_consumers_once(10);
-    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
-    assert_false(has_surplus(NULL));
-    is_polling_configs = true;
-}
-
-static void a_list_from_just_before_the_arming_is_no_alarm(void **state)
-{
-    (void)state;
-    list_before_arming();
-    streams[ORIGIN].consumer = "new";
-    pass_with_hold((struct hold_position){.parked_ns = world.at_ns}, 40);
-    assert_int_equal(alarms().counts[ALARM_JOBS_TAKEN], 0);
-}
-
-static void the_next_list_raises_the_alarm_if_the_hold_is_still_parked(void **state)
-{
-    (void)state;
-    list_before_arming();
-    pass_with_hold((struct hold_position){0}, 2);
-    assert_int_equal(alarms().first[ALARM_JOBS_TAKEN].from_seq, 108);
-}
-
-static void an_unheld_release_that_only_one_list_has_shown_is_an_alarm(void **state)
-{
-    (void)state;
-    begin_workers(90, 100);
-    watch(0, 10);
-    workers[0].created_ns = 0;
-    watch(0, 1);
-    world_seconds(&world, 3);
-    workers[0] = (struct worker){world.at_ns, 0, "a2"};
-    watch(0, 5);
-    assert_floors(91, 90, 100);
 }
 
 static void create_queue_again(unsigned servers, int leader, const char *consumer)
@@ -893,29 +578,12 @@ int main(void)
         TEST(a_process_that_starts_in_an_outage_does_not_promote_a_kept_mirror),
         TEST(a_wider_filter_covers_a_subject_and_a_narrower_one_does_not),
         TEST(taken_jobs_are_critical_until_they_are_acknowledged),
-        TEST(a_release_under_the_hold_is_no_alarm),
-        TEST(a_hold_that_was_armed_too_late_is_an_alarm),
-        TEST(a_mirror_that_has_taken_jobs_is_not_offered_for_erasing),
-        TEST(nothing_is_erased_or_renewed_until_a_release_is_audited),
-        TEST(a_parked_hold_covers_no_subject),
-        TEST(a_hold_that_its_creator_has_yet_to_park_is_not_armed),
+        TEST(nothing_is_erased_from_the_mirror_of_a_queue_that_could_have_a_copy),
         TEST(each_subject_keeps_the_floor_of_its_first_deleted_consumer),
         TEST(a_consumer_that_finished_no_job_gets_all_its_jobs_back),
         TEST(a_consumer_that_was_recreated_without_a_loss_keeps_its_floor),
         TEST(a_subject_that_never_had_a_consumer_has_no_floor),
-        TEST(the_next_observer_finds_an_unwatched_release),
-        TEST(a_renamed_consumer_is_found_even_if_the_state_is_read_late),
-        TEST(an_observer_that_stops_at_once_passes_the_floors_on),
-        TEST(only_an_acknowledgement_after_the_alarm_ends_it),
-        TEST(an_unwatched_release_with_waiting_jobs_is_an_alarm),
-        TEST(an_unwatched_release_without_a_job_is_no_alarm),
-        TEST(a_release_that_another_observer_held_is_no_alarm),
-        TEST(the_consumers_of_a_moved_queue_are_no_release),
-        TEST(a_consumer_for_a_new_subject_is_no_release),
         TEST(a_run_may_delete_a_queues_consumers),
-        TEST(a_list_from_just_before_the_arming_is_no_alarm),
-        TEST(the_next_list_raises_the_alarm_if_the_hold_is_still_parked),
-        TEST(an_unheld_release_that_only_one_list_has_shown_is_an_alarm),
         TEST(a_list_that_lacks_the_queue_too_is_no_alarm),
         TEST(a_new_queue_does_not_inherit_the_alarm_of_a_deleted_one),
         TEST(the_alarm_also_ends_if_no_poll_saw_the_deletion),

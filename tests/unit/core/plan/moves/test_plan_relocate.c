@@ -85,6 +85,13 @@ static int end(void **state)
     return plan_world_end(state);
 }
 
+/* From 2.15 on, a queue that has a mirror does not move. */
+static void use_older_servers(void)
+{
+    world.version = "2.14.3";
+    world_round(&world);
+}
+
 static void a_switchover_swaps_the_placements_origin_first(void **state)
 {
     (void)state;
@@ -110,6 +117,7 @@ static void a_switchover_swaps_the_placements_origin_first(void **state)
 static void an_interest_stream_moves_under_the_retention_limits(void **state)
 {
     (void)state;
+    use_older_servers();
     put_pair(RG1, JOBS("\"retention\":\"interest\"," IN_RG1), RG2, COPY(IN_RG2));
     make(VERB_SWITCHOVER, true, NULL);
     assert_non_null(
@@ -235,7 +243,9 @@ static void no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket(void
 {
     (void)state;
     struct guard_report report;
-    put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
+    put_pair(RG1, QUEUE, RG2,
+             "{\"name\":\"COPY\",\"subjects\":[\"_COPY.COPY\"],\"metadata\":{\"farshore.copy_of\":"
+             "\"JOBS\"}," IN_RG2 "}");
     put_stream("KV_COPY", RG2, "KV_A", "{\"mirror\":{\"name\":\"KV_A\"}}");
     put_stream("KV_A", RG1, NULL, "{\"subjects\":[\"$KV.A.>\"]}");
     make(VERB_SWITCHOVER, true, NULL);
@@ -253,9 +263,8 @@ static void no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket(void
 static void a_work_queue_moves_without_its_mirrors(void **state)
 {
     (void)state;
+    use_older_servers();
     struct guard_report report;
-    world.version = "2.15.3";
-    world_round(&world);
     put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
     put_stream("FARSHORE_TAIL_JOBS", RG1, NULL, FOLLOWING);
     make(VERB_SWITCHOVER, true, NULL);
@@ -278,6 +287,14 @@ static void a_work_queue_moves_without_its_mirrors(void **state)
     put_stream("OTHER", RG1, "JOBS", "{}");
     make(VERB_SWITCHOVER, true, NULL);
     assert_non_null(strstr(plan->streams[0].lack, "delete OTHER first"));
+}
+
+static void a_queue_that_could_have_a_copy_does_not_move_with_a_mirror(void **)
+{
+    put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
+    make(VERB_SWITCHOVER, true, NULL);
+    assert_non_null(strstr(plan->streams[0].lack, "`farshore setup --mirrors`"));
+    assert_null(strstr(plan_world_ids(plan), "JOBS"));
 }
 
 static size_t count_warnings_on_one_replica(const char *version, const char *cause)
@@ -895,6 +912,7 @@ static void a_plan_tests_the_space_that_a_move_asks_for(void **state)
 static void a_queue_counts_on_the_space_of_its_deleted_mirror(void **state)
 {
     (void)state;
+    use_older_servers();
     put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
     put_size("JOBS", RG1);
     put_size("COPY", RG2);
@@ -974,6 +992,7 @@ static void put_sourcer(const char *name, const char *raw)
 static void a_work_queue_does_not_move_while_another_stream_sources_it(void **state)
 {
     (void)state;
+    use_older_servers();
     put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
     put_sourcer("FARSHORE_TAIL_JOBS", FOLLOWING);
     put_sourcer("AUDIT", FOLLOWING);
@@ -1003,6 +1022,7 @@ static void a_move_copy_has_the_config_of_the_mirror_and_republishes_nothing(voi
 static void the_move_copies_of_a_queue_read_its_mirror(void **state)
 {
     (void)state;
+    use_older_servers();
     put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
     make(VERB_SWITCHOVER, true, NULL);
     assert_string_equal(body_of("move-copy.JOBS"), MOVE_COPY(IN_RG1_COPY, "COPY", IN_RG1));
@@ -1013,6 +1033,7 @@ static void the_move_copies_of_a_queue_read_its_mirror(void **state)
 static void every_step_that_copies_data_is_about_its_stream(void **state)
 {
     (void)state;
+    use_older_servers();
     put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
     make(VERB_SWITCHOVER, true, NULL);
     struct plan_stream other = plan->streams[0];
@@ -1105,8 +1126,7 @@ static void no_move_takes_the_mirror_of_a_recreated_origin_along(void **state)
 static void a_failback_moves_a_new_queue_that_already_has_its_mirror(void **state)
 {
     (void)state;
-    world.version = "2.15.3";
-    world_round(&world);
+    use_older_servers();
     list_no_streams();
     put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
     put_stream("TENANT_MIRROR", RG1, "TENANT",
@@ -1120,6 +1140,21 @@ static void a_failback_moves_a_new_queue_that_already_has_its_mirror(void **stat
     make_from(&(struct plan_request){.verb = VERB_FAILBACK, .keeps_names = true}, &facts);
     assert_int_equal(plan->stay_count, 0);
     assert_non_null(strstr(plan_world_ids(plan), "delete-mirror.TENANT move.TENANT"));
+}
+
+static void a_failback_gives_a_new_queue_a_copy_before_it_moves(void **)
+{
+    list_no_streams();
+    put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
+    put_stream("TENANT", RG2, NULL, TENANT(",\"retention\":\"workqueue\",\"max_msgs\":5"));
+    struct plan_facts facts = plan_world_told;
+    facts.consumers = &(struct plan_consumer){.account = "APP", .stream = "TENANT"};
+    facts.consumer_count = 1;
+    make_from(&(struct plan_request){.verb = VERB_FAILBACK, .keeps_names = true}, &facts);
+    assert_non_null(strstr(plan_world_ids(plan), "copy.TENANT move.TENANT"));
+    assert_null(strstr(plan_world_ids(plan), "mirror.TENANT"));
+    assert_non_null(strstr(body_of("copy.TENANT"), "\"_COPY.TENANT_COPY\""));
+    assert_non_null(strstr(body_of("copy.TENANT"), "\"cluster\":\"rg2\""));
 }
 
 static void a_failback_leaves_an_origin_that_its_placement_binds_to_the_standby(void **state)
@@ -1143,6 +1178,7 @@ static void a_failback_leaves_an_origin_that_its_placement_binds_to_the_standby(
 static void a_failback_copies_only_a_queue(void **state)
 {
     (void)state;
+    use_older_servers();
     put_pair(RG2, JOBS(IN_RG2), RG2, COPY(IN_RG2 "," HOME_RG1));
     make(VERB_FAILBACK, true, NULL);
     assert_non_null(strstr(plan_world_ids(plan), "move.JOBS"));
@@ -1446,6 +1482,8 @@ int main(void)
         TEST(a_failover_after_a_cancelled_move_keeps_the_recorded_placement),
         TEST(no_guard_about_fences_or_retention_stops_a_work_queue_or_bucket),
         TEST(a_work_queue_moves_without_its_mirrors),
+        TEST(a_queue_that_could_have_a_copy_does_not_move_with_a_mirror),
+        TEST(a_failback_gives_a_new_queue_a_copy_before_it_moves),
         TEST(before_2_15_the_move_of_one_replica_needs_a_waiver),
         TEST(before_2_15_an_interest_stream_needs_room_for_its_anchors),
         TEST(a_move_on_2_10_notes_that_an_ack_can_be_false),

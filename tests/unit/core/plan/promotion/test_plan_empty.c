@@ -518,13 +518,8 @@ static void finished_history_is_skipped_only_with_its_number_in_the_phrase(void 
     assert_null(plan_step_value(plan_world_step(plan, "import.X"), PLAN_SKIPS));
     assert_non_null(plan->streams[0].replays_to);
 
-    row->consumers = 3; /* a hold reads nothing */
-    row->taken.hold_at_ns = 1;
-    make();
-    assert_string_equal(plan_step_value(plan_world_step(plan, "import.X"), PLAN_REPEATS), "50");
-
     request.skips_finished = true;
-    row->consumers = 4; /* what the third has finished is unknown */
+    row->consumers = 3; /* what the third has finished is unknown */
     make();
     assert_string_equal(plan_step_value(plan_world_step(plan, "import.X"), PLAN_REPEATS), "60");
     assert_string_equal(plan_step_value(plan_world_step(plan, "import.X"), PLAN_SKIPS), "40");

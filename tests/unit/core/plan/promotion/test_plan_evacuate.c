@@ -398,6 +398,8 @@ static void a_stream_without_a_mirror_stays_and_is_no_loss(void **state)
 static void a_small_queue_without_a_quorum_is_created_empty_after_the_hold(void **state)
 {
     (void)state;
+    world.version = "2.14.3"; /* later servers give a queue a copy */
+    world_round(&world);
     world.has_gate[0] = world.has_gate[1] = world.has_gate[2] = TRI_YES;
     pass(2);
     lose_two_servers(20);
