@@ -1,8 +1,8 @@
 // Seeded nats.go applications that print what they observe, so that twin.py can compare two deployments.
 //
-// Usage: twin_app declare|day|drain SEED ROUNDS PRIMARY_URL STANDBY_URL CA CREDS_FOLDER
+// Usage: twin_app declare|day|queues SEED ROUNDS PRIMARY_URL STANDBY_URL CA CREDS_FOLDER
 //
-// "drain" takes the jobs that are left in the queues.
+// "queues" is a day of only the queues.
 //
 // Each line of the output is an application's name, a tab and one observation. What an application does depends only on the seed.
 package main
@@ -25,6 +25,13 @@ import (
 const patience = 30 * time.Second
 
 var ctx = context.Background()
+
+// For a request that is repeated.
+func briefly() context.Context {
+	brief, cancel := context.WithCancel(ctx)
+	time.AfterFunc(3*time.Second, cancel)
+	return brief
+}
 
 type application interface {
 	declare(*pod)
@@ -78,7 +85,7 @@ func main() {
 	}{
 		{"queue", "shop", &queue{stream: "JOBS"}},
 		{"queue that drops old jobs", "shop", &queue{stream: "TASKS", limit: queueLimit, discard: jetstream.DiscardOld}},
-		{"small queue with a mirror", "shop", &queue{stream: "PRINTS", limit: queueLimit, metadata: map[string]string{"farshore.mirror": "always"}}},
+		{"interest stream", "shop", &queue{stream: "PRINTS", isInterest: true, limit: queueLimit}},
 		{"queue that refuses new jobs", "shop", &queue{stream: "MAIL", limit: queueLimit, discard: jetstream.DiscardNew}},
 		{"reads after writes", "shop", &carts{}},
 		{"purges", "shop", &events{}},
@@ -88,16 +95,16 @@ func main() {
 	}
 	var running sync.WaitGroup
 	for index, row := range rows {
-		p := &pod{row.name, rand.New(rand.NewSource(seed*100 + int64(index))), connect(os.Args[4], row.account), connect(os.Args[5], row.account)}
+		p := &pod{row.name, rand.New(rand.NewSource(seed*100 + int64(index))), connect(os.Args[4], row.account), nil}
+		if os.Args[1] != "queues" { // on such a day, the standby can be down at any time
+			p.standby = connect(os.Args[5], row.account)
+		}
 		if os.Args[1] == "declare" {
 			row.declare(p)
 			continue
 		}
 		q, isQueue := row.application.(*queue)
-		if os.Args[1] == "drain" {
-			if isQueue {
-				p.observe("%s has %v", q.stream, q.drain(p))
-			}
+		if os.Args[1] == "queues" && !isQueue {
 			continue
 		}
 		running.Go(func() {

@@ -1,7 +1,7 @@
 package main
 
 import (
-	"slices"
+	"errors"
 	"strconv"
 	"time"
 
@@ -11,48 +11,53 @@ import (
 const (
 	queueLimit  = 400
 	mostWaiting = 300
-	// A release may run a finished job again if it is among the last repeatJobs, or was finished within repeatTime.
-	repeatJobs = 100
-	repeatTime = 3 * time.Second
 )
 
 // A work queue whose releases delete the workers' consumer and create it again. Its worker postpones one job until the next release.
+// An interest stream has no releases, because they would drop its messages.
 type queue struct {
-	stream    string
-	limit     int64
-	discard   jetstream.DiscardPolicy
-	metadata  map[string]string
-	published int
-	waiting   int
-	postponed int // the job's number, or 0
-	finished  []finishedJob
-	released  time.Time
-	// How many jobs had been finished at the last release.
-	finishedAtRelease int
+	stream     string
+	isInterest bool
+	limit      int64
+	discard    jetstream.DiscardPolicy
+	published  int
+	waiting    int
+	postponed  bool
 }
 
-type finishedJob struct {
-	number int
-	at     time.Time
+// The API fails while the standby is down, with or without farshore.
+func insist[T any](call func() (T, error)) T {
+	for until := time.Now().Add(5 * patience); time.Now().Before(until); time.Sleep(time.Second) {
+		if result, err := call(); err == nil {
+			return result
+		}
+	}
+	return must(call())
 }
 
 func (q *queue) declare(p *pod) {
+	retention := jetstream.WorkQueuePolicy
+	if q.isInterest {
+		retention = jetstream.InterestPolicy
+	}
 	must(p.primary.CreateStream(ctx, jetstream.StreamConfig{Name: q.stream, Subjects: []string{q.stream + ".>"}, Replicas: 3,
-		Retention: jetstream.WorkQueuePolicy, MaxMsgs: q.limit, Discard: q.discard, Metadata: q.metadata}))
+		Retention: retention, MaxMsgs: q.limit, Discard: q.discard}))
 	q.createConsumer(p)
 }
 
 func (q *queue) createConsumer(p *pod) {
-	must(p.primary.CreateConsumer(ctx, q.stream, jetstream.ConsumerConfig{Durable: "worker", AckWait: time.Hour}))
+	insist(func() (jetstream.Consumer, error) {
+		return p.primary.CreateConsumer(briefly(), q.stream, jetstream.ConsumerConfig{Durable: "worker", AckWait: time.Hour})
+	})
 }
 
 func (q *queue) playRound(p *pod) {
 	q.publish(p, 1+p.random.Intn(150))
 	p.pause(time.Second)
-	q.work(p, p.random.Intn(q.waiting+1))
+	q.work(p, p.random.Intn(q.waiting+1), true)
 	p.pause(2 * time.Second)
 	q.release(p)
-	q.work(p, q.waiting-p.random.Intn(1+q.waiting/2))
+	q.work(p, q.waiting-p.random.Intn(1+q.waiting/2), true)
 }
 
 func (q *queue) publish(p *pod, count int) {
@@ -66,10 +71,17 @@ func (q *queue) publish(p *pod, count int) {
 }
 
 func (q *queue) release(p *pod) {
-	mustSucceed(p.primary.DeleteConsumer(ctx, q.stream, "worker"))
-	q.released, q.finishedAtRelease = time.Now(), len(q.finished)
-	if q.postponed != 0 {
-		q.postponed = 0
+	if q.isInterest {
+		return
+	}
+	insist(func() (bool, error) {
+		if err := p.primary.DeleteConsumer(briefly(), q.stream, "worker"); !errors.Is(err, jetstream.ErrConsumerNotFound) {
+			return true, err
+		}
+		return true, nil
+	})
+	if q.postponed {
+		q.postponed = false
 		q.waiting++
 	}
 	if p.random.Intn(3) > 0 {
@@ -89,59 +101,47 @@ func next(consumer jetstream.Consumer) (jetstream.Msg, error) {
 	return consumer.Next(jetstream.FetchMaxWait(patience / 3))
 }
 
-// Takes so many jobs that were not finished before, and reports their numbers.
-func (q *queue) work(p *pod, count int) {
-	consumer := must(p.primary.Consumer(ctx, q.stream, "worker"))
-	mayPostpone := p.random.Intn(2) == 0
-	var taken []int
+// Takes so many jobs, and reports their numbers.
+func (q *queue) work(p *pod, count int, mayPostpone bool) {
+	consumer := insist(func() (jetstream.Consumer, error) { return p.primary.Consumer(briefly(), q.stream, "worker") })
+	mayPostpone = p.random.Intn(2) == 0 && mayPostpone && !q.isInterest
+	var taken []string
 	for len(taken) < count {
 		message, err := next(consumer)
 		if err != nil {
 			break
 		}
-		number := must(strconv.Atoi(string(message.Data())))
-		index := slices.IndexFunc(q.finished, func(job finishedJob) bool { return job.number == number })
-		if index >= 0 {
-			q.judgeRepeat(p, index)
-		} else if taken = append(taken, number); mayPostpone && q.postponed == 0 {
-			q.postponed = number
-			continue
+		if taken = append(taken, string(message.Data())); mayPostpone && !q.postponed {
+			q.postponed = true
 		} else {
-			q.finished = append(q.finished, finishedJob{number, time.Now()})
+			mustSucceed(message.DoubleAck(ctx))
 		}
-		mustSucceed(message.DoubleAck(ctx))
 	}
 	q.waiting -= count
 	p.observe("took %d of %d jobs: %v", len(taken), count, taken)
-}
-
-// Finishes the jobs that wait, and returns their numbers.
-func (q *queue) drain(p *pod) []int {
-	consumer := must(p.primary.Consumer(ctx, q.stream, "worker"))
-	var numbers []int
-	for range consumer.CachedInfo().NumPending {
-		message := must(consumer.Next(jetstream.FetchMaxWait(patience)))
-		numbers = append(numbers, must(strconv.Atoi(string(message.Data()))))
-		mustSucceed(message.DoubleAck(ctx))
+	if !q.isInterest { // a finished job leaves a moment after its acknowledgement, and a release before that runs it again
+		q.observeSize(p)
 	}
-	return numbers
 }
 
-func (q *queue) endDay(p *pod) {
-	left := q.drain(p)
-	var lost []int
-	for number := 1; number <= q.published; number++ {
-		isFinished := slices.ContainsFunc(q.finished, func(job finishedJob) bool { return job.number == number })
-		if !isFinished && number != q.postponed && !slices.Contains(left, number) {
-			lost = append(lost, number)
+func (q *queue) observeSize(p *pod) {
+	wanted, held := uint64(q.waiting), uint64(0)
+	if q.postponed {
+		wanted++
+	}
+	for range 25 {
+		held = insist(func() (jetstream.Stream, error) { return p.primary.Stream(briefly(), q.stream) }).CachedInfo().State.Msgs
+		if held == wanted {
+			break
 		}
+		time.Sleep(20 * time.Millisecond)
 	}
-	p.observe("%s lost %v", q.stream, lost)
+	p.observe("%s has %d jobs, of which %d are unfinished", q.stream, held, wanted)
 }
 
-func (q *queue) judgeRepeat(p *pod, index int) {
-	job, newer := q.finished[index], q.finishedAtRelease-index
-	if age := q.released.Sub(job.at); newer > repeatJobs && age > repeatTime {
-		p.observe("job %d ran again, although %d jobs and %v had passed before the release", job.number, newer, age)
-	}
+// Leaves the queue empty.
+func (q *queue) endDay(p *pod) {
+	q.release(p)
+	q.work(p, q.waiting, false)
+	q.observeSize(p)
 }
