@@ -1,6 +1,6 @@
 """Measures the copies of queues: their pace across a round trip of 70 ms, a failover with a backlog, and the cost of idle queues.
 
-Usage: tests/integration/run tests/bench/queue_copies.py FARSHORE pace | failover JOBS | idle QUEUES
+Usage: tests/integration/run tests/bench/queue_copies.py FARSHORE pace [direct] | failover JOBS | idle QUEUES
 
 The observer runs in the standby.
 """
@@ -37,8 +37,8 @@ def wait_for_copy(site, last_seq):
             time.sleep(0.02)
 
 
-def pace(farshore):
-    with FarQueues(farshore, JOBS) as site:
+def pace(farshore, kind=""):
+    with FarQueues(farshore, {"JOBS": {**JOBS["JOBS"], "allow_direct": kind == "direct"}}) as site:
         site.set_distance(regions=ROUND_TRIP_S, operator=0)
         for relay in (site.operator_relays[str(site.ports[name]["client"])] for name in site.regions["east"]):
             relay.rtt = ROUND_TRIP_S
@@ -103,5 +103,5 @@ def idle(farshore, count):
         print(f"{count} idle queues: the six servers use {observed:.2f} cores with the observer, and {cores():.2f} without it")
 
 
-{"pace": pace, "failover": failover, "idle": idle}[sys.argv[2]](sys.argv[1], *map(int, sys.argv[3:]))
+{"pace": pace, "failover": failover, "idle": idle}[sys.argv[2]](sys.argv[1], *(int(word) if word.isdigit() else word for word in sys.argv[3:]))
 print(f"load average {os.getloadavg()[0]:.1f}")

@@ -30,6 +30,8 @@ WAIVERS = {
     "G13": lambda responder, _config: responder.has_moved,
     # A promoted queue delivers messages again; the auditor checks the number.
     "G23": lambda responder, config: is_queue(config) and ("the outage" in responder.causes or not responder.site.is_one_namespace),
+    # A queue in memory loses the jobs that its copy lacks; the auditor checks the number.
+    "G33": lambda _responder, config: is_queue(config) and config.get("storage") == "memory",
     # Older servers allow a queue no temporary mirror, and can lose a stream with one replica, for which the responder follows the remedy.
     "G37": lambda _responder, config: server_version() < (2, 15) and (is_queue(config) or config.get("num_replicas") == 1),
 }

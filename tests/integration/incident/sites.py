@@ -90,7 +90,8 @@ class Site(Incident):
             for name, (region, sources) in self.sourcing.items():
                 self.add_stream(ACCOUNT, region, name, sources=[{"name": source} for source in sources])
             retry("the mirrors", lambda: self.farshore("setup", "--mirrors", "--yes").returncode == 0)
-            if in_memory := [f"{ACCOUNT}/{name}" for name, config in self.origins.items() if config.get("storage") == "memory"]:
+            if in_memory := [f"{ACCOUNT}/{name}" for name, config in self.origins.items()
+                             if config.get("storage") == "memory" and config["retention"] == "limits"]:
                 options = ("--tail-mirrors", "--streams", ",".join(in_memory), "--yes")  # no gate can save these
                 retry("the tail mirrors", lambda: self.farshore("setup", *options).returncode == 0)
 

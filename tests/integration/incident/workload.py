@@ -79,8 +79,10 @@ def pick_streams(dice, version):
 
 
 def pick_memory_streams(version):
-    """The services keep declaring its consumer, so that one of them meets each moment of a run. Older servers may then replay it."""
-    return [{**stream("EVENTS", 3, "limits", "relay", storage="memory"), "is_redeclared": True}] if version >= (2, 15) else []
+    """The services keep declaring the consumer of EVENTS, so that one meets each moment of a run. Older servers may then replay it."""
+    streams = [{**stream("EVENTS", 3, "limits", "relay", storage="memory"), "is_redeclared": True},
+               stream("TEXTS", 3, "workqueue", "texter", storage="memory")]
+    return streams if version >= (2, 15) else []
 
 
 def pick_large_streams(dice, version):
