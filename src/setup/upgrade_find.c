@@ -240,7 +240,13 @@ static void judge_mirror(const struct search *search, struct setup_upgrade *row,
     } else if (!is_marked && !row->is_begun &&
                !setup_is_listed(search->adopted, search->account, row->name)) {
         setup_upgrade_skip(row, "it lacks farshore's mark, so it may be your own");
-        search->out->unadopted++;
+        if (row->yields_to_copy) {
+            (void)snprintf(row->why, sizeof(row->why),
+                           "it can take or hold back jobs, but may be your own; to replace it with "
+                           "a copy, add --adopt %.100s/%.255s",
+                           row->account->name, row->name);
+        }
+        search->out->unadopted += row->yields_to_copy ? 0 : 1;
     } else if (row->copy[0] != '\0') {
         judge_replacement(search->facts, row);
     } else {

@@ -412,6 +412,7 @@ void next_text_stalled(const struct next_region *region, struct next_view *out)
     } else if (region->is_stalled_copy) {
         SAY(out, "start the observer, or read its log: it copies no jobs into ");
         text_name(out, region->stalled_name);
+        SAY(out, region->stalled > 1 ? " and others" : "");
     } else {
         SAY(out, "check mirror ");
         text_name(out, region->stalled_name);

@@ -85,7 +85,10 @@ static void view_lag(const struct model *model, const struct mirror_row *row,
     out->lag_ns = value_at(model, lag_ns, older, is_live);
     int64_t holes = loss_of_holes(model, row);
     out->holes = value_at(model, holes, holes >= 0 ? older : NEVER, is_live);
-    out->msgs = value_at(model, mirror->msgs, mirror->sample_mono_ns, is_live);
+    int64_t copied = wide_minus(
+        origin->msgs, wide_minus(wide_signed(origin->last_seq), wide_signed(mirror->last_seq)));
+    out->msgs = value_at(model, mirror->traits.is_queue_copy ? copied : mirror->msgs,
+                         mirror->sample_mono_ns, is_live);
     out->last_seq = value_at(model, wide_signed(mirror->last_seq), mirror->sample_mono_ns, is_live);
     out->origin_last_seq =
         value_at(model, wide_signed(origin->last_seq), origin->sample_mono_ns, is_live);
@@ -145,6 +148,7 @@ void view_mirror_lag(const struct model *model, size_t index, struct mirror_view
     out->ahead = origin_ahead(model, row);
     out->lag_limit_msgs = row->limits.lag_critical;
     out->seen_limit_ns = row->limits.seen_critical_ns;
+    out->is_queue_copy = mirror->traits.is_queue_copy;
     out->is_unprotected = origin->is_unprotected;
     out->has_bad_limit = row->limits.is_bad;
     view_lag(model, row, out);

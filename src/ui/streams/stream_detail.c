@@ -112,7 +112,8 @@ static void mirror_numbers(struct detail *detail, const struct mirror_view *view
     detail_value(detail, "no contact for", FORM_AGE, &view->contact_ns);
     detail_value(detail, "write rate", FORM_RATE, &view->rate_per_s);
     detail_value(detail, "missing messages", FORM_COUNT, &view->holes);
-    detail_value(detail, "mirror messages", FORM_COUNT, &view->msgs);
+    detail_value(detail, view->is_queue_copy ? "jobs (min.)" : "mirror messages", FORM_COUNT,
+                 &view->msgs);
     detail_value(detail, "mirror last seq", FORM_COUNT, &view->last_seq);
     detail_value(detail, "origin last seq", FORM_COUNT, &view->origin_last_seq);
     put_server_lag(detail, &view->server_lag);

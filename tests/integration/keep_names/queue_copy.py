@@ -213,6 +213,8 @@ def observers(farshore):
         first.send_signal(signal.SIGSTOP)
         site.publish("jobs.a", ["unfed"], "east")
         retry("a stalled copy", lambda: site.states() == {"JOBS_COPY": "STALLED"})
+        remedy = site.checks()["fresh"]["remedy"]
+        check("`check` blames the observer, and not the gateways", "start the observer" in remedy and "gateways" not in remedy, remedy)
         site.start_observer()
         site.wait_until_copied()
         first.send_signal(signal.SIGCONT)

@@ -42,8 +42,10 @@ def audit_exit_code(lab):
 
 def check_intact(lab, say):
     say.wait("every kind of client works", lambda: {row["kind"] for row in clients(lab).values() if row["last_ok_ms"]} == KINDS, 30)
-    say.check({"FARSHORE_TAIL_" + name for name in ORIGINS} <= set(lab.leading("rg1")), "each origin has a tail mirror in rg1")
-    say.check({name + "_MIRROR" for name in ORIGINS} <= set(lab.leading("rg2")), "each origin has a mirror in rg2")
+    mirrored = [name for name in ORIGINS if name != "JOBS" or servers.server_version() < (2, 15)]
+    say.check({"FARSHORE_TAIL_" + name for name in mirrored} <= set(lab.leading("rg1")), "each mirrored origin has a tail mirror in rg1")
+    say.check({name + ("_MIRROR" if name in mirrored else "_COPY") for name in ORIGINS} <= set(lab.leading("rg2")),
+              "each origin has a mirror or a copy in rg2")
     with open(lab.config, encoding="utf-8") as file:
         say.check("keep_names: true" in file.read(), "the configuration keeps names")
     say.wait("several objects are stored", lambda: lab.audit()["object_store"]["entries"] > 3, 30)

@@ -70,6 +70,7 @@ struct mirror_view {
     int64_t ahead;                  /* messages by which it is ahead of a later origin sample */
     int64_t lag_limit_msgs;         /* of its metadata (core/formats/monitor.h); -1 none */
     int64_t seen_limit_ns;
+    bool is_queue_copy;  /* then `msgs` is the least number of waiting jobs that its pages have */
     bool is_unprotected; /* the origin and all its mirrors are in one region */
     bool has_bad_limit;  /* a limit in its metadata is invalid */
     const char *error;   /* the server's, NULL none */

@@ -553,8 +553,12 @@ static enum step_check evaluate_after_fence(struct step_ctx *ctx, struct held *o
     if (step_keep_drained(ctx, held, copied->last_seq, &err) != ST_OK) {
         return step_report(ctx, STEP_CHECK_NO_RESPONSE, "%s", err.text);
     }
-    step_note(ctx, "%s has all %" PRIu64 " message%s up to %" PRIu64, step->expect, held->messages,
-              held->messages == 1 ? "" : "s", held->last_seq);
+    if (held->messages == 0) { /* a queue's promoted copy never had its earlier jobs */
+        step_note(ctx, "%s is complete up to sequence %" PRIu64, step->expect, held->last_seq);
+    } else {
+        step_note(ctx, "%s has all %" PRIu64 " message%s up to %" PRIu64, step->expect,
+                  held->messages, held->messages == 1 ? "" : "s", held->last_seq);
+    }
     if (mirror->info.config.is_mirror) {
         recent_ids_confirm(ctx, held->last_seq);
     }

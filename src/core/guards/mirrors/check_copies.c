@@ -11,6 +11,7 @@
 #include "farshore/core/formats/js_api.h"
 #include "farshore/core/formats/mqtt.h"
 #include "farshore/core/formats/permission.h"
+#include "farshore/core/formats/queue_copy.h"
 #include "farshore/core/formats/saved_holes.h"
 #include "farshore/core/formats/stream_limits.h"
 #include "farshore/core/formats/tail_mirror.h"
@@ -173,20 +174,47 @@ static bool may_be_of_predecessor(const struct samples *origin, const struct sam
            !copy_is_compared(copy_read_compared(mirror->config), state->created_ns);
 }
 
-/* With copies.auto_mirror the observer has the operator's logins, and erases with those. */
-static bool is_erasing_denied(const struct ready_ctx *ctx, const struct ready_stream *mirror)
+/* With copies.auto_mirror the observer has the operator's logins, and uses those. */
+static bool is_denied(const struct ready_ctx *ctx, const struct ready_stream *mirror,
+                      const char *subject)
 {
     for (uint32_t i = 0; !ctx->facts->has_auto_mirror && i < ctx->facts->login_count; i++) {
         const struct ready_login *login = &ctx->facts->logins[i];
-        struct json_span publish = json_span_text(login->publish);
         if (login->kind == READY_LOGIN_OBSERVE && login->publish != NULL &&
             text_equal(login->account, mirror->account) &&
             text_equal(login->region, mirror->region)) {
-            return !permission_allows(publish, JS_SUBJECT(JS_STREAM_PURGE, mirror->name)) ||
-                   !permission_allows(publish, JS_SUBJECT(JS_MSG_DELETE, mirror->name));
+            return !permission_allows(json_span_text(login->publish), subject);
         }
     }
     return false;
+}
+
+static bool is_erasing_denied(const struct ready_ctx *ctx, const struct ready_stream *mirror)
+{
+    return is_denied(ctx, mirror, JS_SUBJECT(JS_STREAM_PURGE, mirror->name)) ||
+           is_denied(ctx, mirror, JS_SUBJECT(JS_MSG_DELETE, mirror->name));
+}
+
+/* The copy of an idle queue is CAUGHT UP all the same. */
+static void judge_feeding(struct ready_ctx *ctx, const struct ready_stream *copy, const char *name)
+{
+    static const struct ready_cause denied = {
+        .consequence = "If {primary} fails, the queues lose their new jobs, because the observer "
+                       "may not feed {mirrors}.",
+        .fix = "run `farshore setup logins --yes`"};
+    if (!is_denied(ctx, copy, JS_SUBJECT(JS_MSG_GET, copy->origin)) &&
+        !is_denied(ctx, copy, JS_SUBJECT(JS_STREAM_PURGE, copy->name)) &&
+        !is_denied(ctx, copy, JS_SUBJECT(JS_MSG_GET PAGES_PREFIX, copy->name)) &&
+        !is_denied(ctx, copy, JS_SUBJECT(PAGES_SUBJECT, copy->name, "1", "0"))) {
+        ITEM(ctx, READY_GO, name, "is the copy of a queue, so it is not compared");
+        return;
+    }
+    const struct ready_cause usual = ctx->cause;
+    ctx->cause = denied;
+    ITEM(ctx, READY_STOP, name, "the observe login may not read ", copy->origin,
+         ", or write its copy");
+    ready_add_remedy_once(ctx, denied.fix);
+    ctx->cause = usual;
 }
 
 static void warn_of_denial(struct ready_ctx *ctx, const char *name)
@@ -217,7 +245,9 @@ static void judge_copy(struct ready_ctx *ctx, const struct ready_stream *stream)
     char name[READY_NAME_BYTES];
     struct samples origin, mirror;
     ready_name_item(ctx, name, stream->account, stream->name);
-    if (is_archive(ctx, stream)) {
+    if (stream->is_queue_copy) {
+        judge_feeding(ctx, stream, name);
+    } else if (is_archive(ctx, stream)) {
         ITEM(ctx, READY_GO, name, "is listed under copies.archives");
     } else if ((stream->external != NULL &&
                 ready_region_of_api(ctx->facts, stream->external) == NULL) ||

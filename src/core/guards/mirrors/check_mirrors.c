@@ -44,9 +44,13 @@ static void judge_fresh(struct ready_ctx *ctx, const struct mirror_view *mirror)
     struct ready_number contact;
     bool has_responded = mirror->contact_ns.trust != TRUST_UNKNOWN;
     ready_note_age(ctx, mirror->contact_ns.age_ns);
-    ITEM(ctx, ready_of_mirror(mirror->state),
-         ready_name_item(ctx, name, ready_account_key(ctx, mirror->account), mirror->stream),
-         name_of(&names_mirror_state, mirror->state), ", last contact with its origin ",
+    ready_name_item(ctx, name, ready_account_key(ctx, mirror->account), mirror->stream);
+    if (mirror->is_queue_copy && mirror->state == MIRROR_STALLED) {
+        ITEM(ctx, READY_STOP, name, "STALLED, it does not get the new jobs of ", mirror->origin);
+        return;
+    }
+    ITEM(ctx, ready_of_mirror(mirror->state), name, name_of(&names_mirror_state, mirror->state),
+         ", last contact with its origin ",
          has_responded ? ready_print_time(&contact, mirror->contact_ns.number) : "never",
          has_responded ? " ago" : "", mirror->error != NULL ? ": " : "",
          mirror->error != NULL ? mirror->error : "");

@@ -14,12 +14,29 @@
 #include "farshore/base/array.h"
 #include "farshore/base/text.h"
 
+#define FEED_COPY "start the observer, which feeds a queue's copy, or read its log"
+
+static bool is_any_stalled(const struct ready_ctx *ctx, bool is_queue_copy)
+{
+    for (uint32_t i = 0; i < ctx->facts->stream_count; i++) {
+        const struct ready_stream *row = &ctx->facts->streams[i];
+        if (row->is_queue_copy == is_queue_copy &&
+            ready_contact_of(ctx, row).state == MIRROR_STALLED) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* The remedy for a state; NULL if the mirror is in contact. */
 static const char *remedy_of(const struct ready_ctx *ctx, enum mirror_state state)
 {
     switch (state) {
     case MIRROR_STALLED:
-        return ctx->strategy->words->repair_mirror;
+        /* If mirrors have stalled too, the link explains both. */
+        return is_any_stalled(ctx, true) && !is_any_stalled(ctx, false)
+                   ? FEED_COPY
+                   : ctx->strategy->words->repair_mirror;
     case MIRROR_ASLEEP:
         return "the mirror reconnects by itself, or at once with `farshore run nudge`";
     case MIRROR_LAST_KNOWN:

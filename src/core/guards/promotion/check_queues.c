@@ -18,7 +18,9 @@ enum queue_fault {
 #define HARMS "Even without a failover, {mirrors} can make a queue lose or repeat jobs."
 
 static const struct ready_cause causes[QUEUE_FAULTS] = {
-    [NEEDS_COPY] = {.consequence = HARMS, .fix = "run `farshore setup --mirrors`"},
+    [NEEDS_COPY] = {.consequence = HARMS,
+                    .fix = "run `farshore setup --mirrors`, and for a mirror of your own add "
+                           "`--adopt ACCOUNT/MIRROR`"},
     [NEEDS_NAMES] = {.consequence = HARMS, .fix = QUEUE_NAMES_FIX},
     [HAS_LEFTOVER] =
         {.consequence =

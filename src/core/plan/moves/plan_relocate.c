@@ -24,6 +24,7 @@
 #include "core/plan/recovery/plan_clear.h"
 #include "core/plan/sourcing/plan_sources.h"
 #include "farshore/base/text.h"
+#include "farshore/core/formats/auto_mark.h"
 #include "farshore/core/formats/carry.h"
 #include "farshore/core/formats/home_marker.h"
 #include "farshore/core/formats/move.h"
@@ -443,6 +444,15 @@ static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct pl
                            : NULL;
 }
 
+static const char *lack_of_copy(const struct plan_ctx *ctx, const struct plan_stream *stream)
+{
+    bool is_marked = auto_mark_is_set(json_span_text(pair_of(ctx, stream).mirror.config));
+    return JOIN(ctx->plan, DETACH_REASON ": first replace ", stream->mirror,
+                " with a copy, by `farshore setup --mirrors",
+                is_marked ? "" : JOIN(ctx->plan, " --adopt ", stream->account, "/", stream->mirror),
+                "`");
+}
+
 static const char *lack_of_relocation(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     const struct pair pair = pair_of(ctx, stream);
@@ -509,8 +519,7 @@ void plan_prepare_relocation(struct plan_ctx *ctx, struct plan_stream *stream)
     if (stream->lack == NULL && must_detach(ctx, stream)) {
         bool is_new = plan_gives_first_mirror(stream) && has_real_mirror(ctx, stream);
         stream->lack = has_real_mirror(ctx, stream) && plan_servers_have(ctx, 15)
-                           ? JOIN(ctx->plan, DETACH_REASON ": first replace ", stream->mirror,
-                                  " with a copy, by `farshore setup --mirrors`")
+                           ? lack_of_copy(ctx, stream)
                            : lack_of_detaching(ctx, stream);
         stream->is_detached = stream->lack == NULL && has_real_mirror(ctx, stream) && !is_new;
         stream->uncopied = is_new ? DETACH_REASON : NULL;

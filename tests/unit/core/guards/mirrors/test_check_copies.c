@@ -3,6 +3,7 @@
  */
 #include "support/cmocka_all.h"
 
+#include "farshore/base/text.h"
 #include "farshore/core/health/fate.h"
 #include "support/core/ready_world.h"
 
@@ -213,6 +214,14 @@ static void a_mirror_that_the_observer_may_not_erase_from_is_named(void **state)
     expect("copies", READY_GO);
     facts.has_auto_mirror = false;
     login->publish = "{\"allow\":[\"$JS.API.STREAM.PURGE.*\",\"$JS.API.STREAM.MSG.DELETE.*\"]}";
+    expect("copies", READY_GO);
+
+    for (uint32_t i = 0; i < facts.stream_count; i++) {
+        facts.streams[i].is_queue_copy = text_equal(facts.streams[i].name, "AGENTESE_MIRROR");
+    }
+    expect_text("copies", READY_STOP, "the observe login may not read AGENTESE");
+    login->publish =
+        "{\"allow\":[\"$JS.API.STREAM.PURGE.*\",\"$JS.API.STREAM.MSG.GET.*\",\"_PAGES.>\"]}";
     expect("copies", READY_GO);
 }
 

@@ -293,7 +293,7 @@ static void a_queue_that_could_have_a_copy_does_not_move_with_a_mirror(void **)
 {
     put_pair(RG1, QUEUE, RG2, COPY(IN_RG2));
     make(VERB_SWITCHOVER, true, NULL);
-    assert_non_null(strstr(plan->streams[0].lack, "`farshore setup --mirrors`"));
+    assert_non_null(strstr(plan->streams[0].lack, "`farshore setup --mirrors --adopt APP/COPY`"));
     assert_null(strstr(plan_world_ids(plan), "JOBS"));
 }
 
