@@ -103,5 +103,6 @@ def idle(farshore, count):
         print(f"{count} idle queues: the six servers use {observed:.2f} cores with the observer, and {cores():.2f} without it")
 
 
-{"pace": pace, "failover": failover, "idle": idle}[sys.argv[2]](sys.argv[1], *(int(word) if word.isdigit() else word for word in sys.argv[3:]))
+measure = {"pace": pace, "failover": failover, "idle": idle}[sys.argv[2]]
+measure(sys.argv[1], *(int(word) if word.isdigit() else word for word in sys.argv[3:]))
 print(f"load average {os.getloadavg()[0]:.1f}")

@@ -294,7 +294,8 @@ def backlog(farshore):
         retry("the backlog in the copy", lambda: site.info("FAST_COPY")["state"]["last_seq"] == 1002, 30)
         requests = site.ask("INFO")["api"]["total"] - requests
         check("the observer has not requested each job", requests < 600, requests)
-        check("the pages have each job", are_same(*([decode(job) for job in jobs] for jobs in (site.copied("FAST_COPY"), site.stored("FAST")))))
+        copied, stored = (list(map(decode, jobs)) for jobs in (site.copied("FAST_COPY"), site.stored("FAST")))
+        check("the pages have each job", are_same(copied, stored))
 
 
 class MirroredQueues(Queues):
