@@ -447,7 +447,7 @@ static const char *lack_of_detaching(const struct plan_ctx *ctx, const struct pl
 static const char *lack_of_copy(const struct plan_ctx *ctx, const struct plan_stream *stream)
 {
     bool is_marked = auto_mark_is_set(json_span_text(pair_of(ctx, stream).mirror.config));
-    return JOIN(ctx->plan, DETACH_REASON ": first replace ", stream->mirror,
+    return JOIN(ctx->plan, DETACH_REASON, ": first replace ", stream->mirror,
                 " with a copy, by `farshore setup --mirrors",
                 is_marked ? "" : JOIN(ctx->plan, " --adopt ", stream->account, "/", stream->mirror),
                 "`");
