@@ -6,7 +6,7 @@ function(fs_e2e name)
         "FARSHORE=$<TARGET_FILE:farshore>;FS_SOURCE_DIR=${CMAKE_SOURCE_DIR}")
 endfunction()
 
-fs_e2e(acting DEFAULT asan)
+fs_e2e(acting EXTENDED asan)
 fs_e2e(attention PARTS)
 fs_e2e(completion PARTS DEFAULT release:*bash* release:*candidates*)
 fs_e2e(console DEFAULT asan)
