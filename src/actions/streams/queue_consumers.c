@@ -128,8 +128,9 @@ static enum fs_status find_finished(struct queue_ctx *ctx, uint64_t *first, uint
             json_u64(rows.item, "num_pending") > 0 || json_u64(rows.item, "num_ack_pending") > 0;
         floor = is_busy && own < floor ? own : floor;
     }
+    /* A source can bring jobs on subjects that no worker covers, and the config does not show those. */
     bool is_known = listed == queue.consumer_count && queue.state.messages > 0 &&
-                    queue_has_workers(queue.config.raw, consumers);
+                    !queue.config.has_sources && queue_has_workers(queue.config.raw, consumers);
     *last = is_known ? floor : 0;
     *first = (uint64_t)wide_later(wide_signed(queue.state.first_seq),
                                   wide_minus(wide_signed(floor), SWEPT_JOBS) + 1);
